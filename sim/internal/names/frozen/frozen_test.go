@@ -249,3 +249,21 @@ func TestNamesInRecordsArePinned(t *testing.T) {
 		}
 	}
 }
+
+func TestLostFile(t *testing.T) {
+	const note = "loses 1 of 2 unsynced writes to /srv/log"
+	for _, how := range []string{
+		"",
+		", in whole or in part",
+		", except the first 12 bytes of one; the file ends in 40 zero bytes",
+		"; the file is cut to 400 bytes",
+		", in whole or in part; the file ends in 40 zero bytes; the file is cut to 400 bytes",
+	} {
+		if got := frozen.LostFile(note + how); got != "/srv/log" {
+			t.Errorf("LostFile(%q) = %q, want /srv/log", note+how, got)
+		}
+	}
+	if got := frozen.LostFile("loses the creation of /srv/log"); got != "" {
+		t.Errorf("the loss of a name gives the file %q", got)
+	}
+}

@@ -103,7 +103,7 @@ const KillDelay = 10 * vtime.Second
 // lostWrites matches the note about the writes to a file that a power loss has discarded.
 var lostWrites = regexp.MustCompile(`(?s)^loses \d+ of \d+ unsynced writes to (.*?)` +
 	`(, in whole or in part|, except the first \d+ bytes of one)?` +
-	`(; the file ends in -?\d+ zero bytes)?$`)
+	`(; the file ends in -?\d+ zero bytes)?(; the file is cut to \d+ bytes)?$`)
 
 // LostFile returns the path in the note of a power loss, or "" if a change of a name was lost.
 func LostFile(text string) string {

@@ -87,6 +87,36 @@ func TestStoreSurvivesEarlierRename(t *testing.T) {
 	}
 }
 
+// TestRenamedFileKeepsOldData checks states that btrfs leaves, and that ext4 and XFS cannot.
+func TestRenamedFileKeepsOldData(t *testing.T) {
+	for sequence, observed := range map[string]string{
+		"truncate a 0, write a 0, rename a b, fsync .":              "-a b=a400",
+		"truncate a 0, write a 0, rename a e, fsync ., write a 400": "-a e=a400",
+		"truncate a 0, write a 0, link a e, unlink a, fsync .":      "-a e=a400",
+		"rename w b, truncate w 0, fallocate w 4096, fdatasync .":   "-w b=w100+_3996",
+	} {
+		calls, s := parseSequence(sequence), parseState(observed)
+		strict, journaled := isPossible(calls, true, s, 200), isPossible(calls, false, s, 200)
+		if !strict || journaled {
+			t.Errorf("%s: %s is possible: %t with strict directories, and %t without, want true and false",
+				sequence, observed, strict, journaled)
+		}
+	}
+}
+
+// TestSizeNeedsItsData checks the limits of that behavior.
+func TestSizeNeedsItsData(t *testing.T) {
+	for sequence, impossible := range map[string]string{
+		"truncate a 0, write a 0, fsync .":                      "a=a400",
+		"truncate a 0, write a 0, fsync a, rename a b, fsync .": "-a b=a400",
+		"write a 0, rename a b, fsync .":                        "-a b=a400",
+	} {
+		if isPossible(parseSequence(sequence), true, parseState(impossible), 200) {
+			t.Errorf("%s: the model can leave %s", sequence, impossible)
+		}
+	}
+}
+
 // trialsMax is the number of power losses after which the search gives up on one fate of the journal.
 const trialsMax = 20_000
 

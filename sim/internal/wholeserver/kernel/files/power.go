@@ -8,8 +8,8 @@ import "slices"
 // sizes, and the allocation of blocks are in a sequential journal, and data is not.
 //
 // Btrfs instead logs single files and directories, so the changes of different names are not
-// ordered, and a file that is moved to another directory may keep both names. That is the model of
-// [System.StrictDirectories].
+// ordered, and a file that is moved to another directory may keep both names. A new name can make a
+// file's size durable without its data. That is the model of [System.StrictDirectories].
 //
 // This file decides the fate of the journal, and power_writes.go that of each file.
 

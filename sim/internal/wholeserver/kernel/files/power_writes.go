@@ -15,6 +15,7 @@ const SectorSize = 512
 // loseWrites applies a fate to a file that has unsynced writes, and returns the loss, if any.
 func (s *System) loseWrites(n *Node, lost changeSet, fate Fate, random func(n int) int) []string {
 	count, whole, how := len(n.unsynced), 0, ""
+	regrown := n.regrownSizes()
 	n.unsynced = n.writesDespite(lost)
 	switch {
 	case len(n.unsynced) == 0:
@@ -26,6 +27,10 @@ func (s *System) loseWrites(n *Node, lost changeSet, fate Fate, random func(n in
 		how = n.tear(torn, random)
 	case fate == Reordered:
 		whole, how = n.reorder(random)
+	}
+	// Btrfs logs a file's size with its new name, but not the truncation that released its data.
+	if isRenamed := n.named != n.created; s.StrictDirectories && isRenamed {
+		how += n.shorten(regrown, random)
 	}
 	if s.spares(n.Path) { // only now, so that the other files get the same random numbers
 		n.durable, whole = n.current, count
@@ -39,6 +44,32 @@ func (s *System) loseWrites(n *Node, lost changeSet, fate Fate, random func(n in
 	}
 	what := fmt.Sprintf("%d of %d unsynced writes to %s%s", count-whole, count, n.Path, how)
 	return []string{what}
+}
+
+// regrownSizes returns the sizes to which the file has grown after an unsynced truncation.
+func (n *Node) regrownSizes() (sizes []int64) {
+	size, wasShortened := n.durable.size, false
+	for i, w := range n.unsynced {
+		next := sizeAfter(size, n.unsynced[i:i+1])
+		if w.data == nil {
+			next = w.offset
+		}
+		if wasShortened && next > size {
+			sizes = append(sizes, next)
+		}
+		size, wasShortened = next, wasShortened || next < size
+	}
+	return sizes
+}
+
+// shorten may cut the durable content to one of the given sizes, and describes the result.
+func (n *Node) shorten(sizes []int64, random func(n int) int) (how string) {
+	sizes = slices.DeleteFunc(sizes, func(size int64) bool { return size >= n.durable.size })
+	if len(sizes) == 0 || random(2) == 0 {
+		return ""
+	}
+	n.durable.size = sizes[random(len(sizes))]
+	return fmt.Sprintf("; the file is cut to %d bytes", n.durable.size)
 }
 
 // writesDespite returns the parts of the unsynced writes that can survive without the lost changes.
