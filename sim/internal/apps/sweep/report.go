@@ -248,6 +248,9 @@ func (p *scenarioReport) failed() uint64 {
 	return p.byStatus[lab.Violated] + p.byStatus[lab.Unmet]
 }
 
+// expectsFailure reports whether the scenario requires a violation.
+func (p *scenarioReport) expectsFailure() bool { return p.subject.Scenario.Expect.Result == "fail" }
+
 // decided returns the number of conclusive runs.
 func (p *scenarioReport) decided() uint64 {
 	return p.runs - p.byStatus[lab.Undecided] - p.unserved.runs - p.knownRuns

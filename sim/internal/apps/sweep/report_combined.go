@@ -35,6 +35,8 @@ func (t *textWriter) combined(r *Report) {
 	t.WriteString("\n")
 	done, _ := r.Done()
 	t.entry("runs", "%d of %[1]d passed; -v prints a summary of each scenario", done)
+	t.caveat(r, "expected", "a run passes only if it violates a check",
+		(*scenarioReport).expectsFailure)
 	t.caveat(r, "not required", "some runs could not be expected to meet a check",
 		func(p *scenarioReport) bool { return p.excused > 0 })
 	if !t.Quiet {

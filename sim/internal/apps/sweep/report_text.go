@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -380,6 +381,10 @@ func (t *textWriter) runs(r *Report, p *scenarioReport) {
 		line += fmt.Sprintf(", %d had a known failure", p.knownRuns)
 	}
 	t.entry("runs", "%s", line)
+	if p.expectsFailure() {
+		t.entry("expected", "a run passes only if it violates %s",
+			cmp.Or(p.subject.Scenario.Expect.Check, "a check"))
+	}
 	if p.excused > 0 {
 		t.entry("not required", "%s (%s%%) could not be expected to meet a check: %s; seed %d "+
 			"shows why",

@@ -154,6 +154,19 @@ func TestChecksThatSayNothing(t *testing.T) {
 	}
 }
 
+// TestExpectedViolationIsListed checks that both kinds of summary say why a violation has passed.
+func TestExpectedViolationIsListed(t *testing.T) {
+	const expect = "[expect]\nresult = \"fail\"\ncheck = \"sessions\"\n"
+	for scenario, want := range map[string]bool{calm: false, calm + expect: true} {
+		r := reportOf(t, 0, scenario, lineWithStatus(1, lab.Pass))
+		single, combined := flatReport(t, r), section(func(s *textWriter) { s.combined(r) })
+		if strings.Contains(single, "violates sessions") != want ||
+			strings.Contains(combined, "violates a check in mixed") != want {
+			t.Errorf("a violation is expected: %t, but the summaries are\n%s\n%s", want, single, combined)
+		}
+	}
+}
+
 // TestAllThatIsViolated checks that a group lists every check that its runs violate, not only the
 // first.
 func TestAllThatIsViolated(t *testing.T) {
