@@ -17,6 +17,9 @@ import (
 // once in 70 times, whatever its probability.
 const timings = 4
 
+// controlRunsMax is the number of runs that both tests can take together.
+const controlRunsMax = 2 * (2*timings + 2)
+
 // A variation identifies a repetition of a run.
 type variation struct {
 	from       vtime.Time // the time of a loss, before which the repetition equals the run
@@ -86,14 +89,14 @@ func (e *wholeExplainer) recursInControls(v *check.Violation, from vtime.Time) b
 // The budgets for the repetitions of one failure that its identity does not need. They count
 // events, so that the verdict is the same on every machine.
 const (
-	controlEvents   = 300_000
+	controlEvents   = 600_000
 	narrowingEvents = 70_000
 )
 
 // testLosses finds the losses on which v depends, as far as the budgets allow for a run of the
 // given length. The identity of a wrong read has needed the control runs already.
 func (e *wholeExplainer) testLosses(v *check.Violation, events uint64) postmortem.Reruns {
-	if e.log.HasLosses(v.Event) && !check.IsWrongRead(v) && (2*timings+2)*events > controlEvents {
+	if e.log.HasLosses(v.Event) && !check.IsWrongRead(v) && controlRunsMax*events > controlEvents {
 		return postmortem.Reruns{Lossless: postmortem.Untested}
 	}
 	tested := postmortem.Reruns{Lossless: e.testLossless(v)}

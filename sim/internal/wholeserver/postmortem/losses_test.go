@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -31,6 +32,32 @@ func TestHarmlessFiles(t *testing.T) {
 	l.events[0].text = "loses 1 of 1 unsynced writes to /early"
 	if got := nearestLosses(l.events, v.Event); len(got) != lossesMax || got[0].number != 0 {
 		t.Errorf("got %+v, want the only loss of a file among them", got)
+	}
+}
+
+func TestSuspectLoss(t *testing.T) {
+	for name, test := range map[string]struct {
+		fail func(r *run)
+		want int // an index of the three losses
+	}{
+		"the first after the missed write": {func(r *run) { r.get(1, "a") }, 1},
+		"the last before a panic":          {func(r *run) { r.panic("corrupt log") }, 2},
+	} {
+		r := newRun()
+		var losses []vtime.Time
+		losePower := func() {
+			r.losePower(1)
+			losses = append(losses, r.now().Add(-100*vtime.Millisecond)) // before the restart
+		}
+		r.put(1, "a")
+		losePower()
+		r.put(1, "b")
+		losePower()
+		losePower()
+		test.fail(r)
+		if got := r.log.SuspectLoss(r.violation(t)); got != losses[test.want] {
+			t.Errorf("%s: got the loss at %v, want the one at %v", name, got, losses[test.want])
+		}
 	}
 }
 
