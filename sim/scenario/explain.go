@@ -84,6 +84,8 @@ func (r Resolved) Explain() []byte {
 	for i := range settings {
 		if c := &settings[i].Comment; r.generated && *c != "" && !strings.HasPrefix(*c, "default") {
 			*c = "generated or fixed" // a line number would refer to no file
+		} else if r.isImplied(settings[i].Path()) {
+			*c = strings.Replace(*c, "default", "default of an earlier simulation version", 1)
 		}
 	}
 	return versioned(toml.Explained(settings))

@@ -256,6 +256,12 @@ func applyVersionDefaults(s *Scenario, saved Saved, root *toml.Node) {
 	}
 }
 
+// isImplied reports whether [applyVersionDefaults] has set the key with the given path.
+func (s *Scenario) isImplied(path string) bool {
+	return s.impliedSilence && path == "network.silent_crashes" ||
+		s.impliedHolding && path == "raft.deposed_leader"
+}
+
 // changesRun reports whether the assignments in in.Set turn a saved run into a different run. The
 // argument s is the scenario with those assignments applied. An assignment to the key "protocol" is
 // ignored, because users need it to select the current build of a WebAssembly module.

@@ -2,8 +2,10 @@ package scenario
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -103,6 +105,23 @@ func TestEarlierVersionsHoldClients(t *testing.T) {
 	}
 	if readSaved(t, earlier+retry).Digest() != readSaved(t, retry).Digest() {
 		t.Error("the implied behavior changes the digest")
+	}
+}
+
+func TestExplainMarksImpliedKeys(t *testing.T) {
+	marked := regexp.MustCompile(`(?m)^(\w+) = .*earlier simulation version`)
+	for version, want := range map[int]string{
+		2: "deposed_leader silent_crashes", 10: "deposed_leader", SimulationVersion: "",
+	} {
+		r := readSaved(t, fmt.Sprintf("simulation_version = %d\nworkload.retry = \"50ms\"\n", version))
+		var keys []string
+		for _, match := range marked.FindAllStringSubmatch(string(r.Explain()), -1) {
+			keys = append(keys, match[1])
+		}
+		slices.Sort(keys)
+		if got := strings.Join(keys, " "); got != want {
+			t.Errorf("version %d: got the keys %q, want %q", version, got, want)
+		}
 	}
 }
 
