@@ -33,6 +33,8 @@ type write struct {
 	keepsSize bool // the write does not extend the file
 	isStore   bool // the write comes from a mapping
 	isPartial bool // a power loss has discarded a part of it
+
+	isNamePending bool // it is a truncation of a file whose last name was not yet durable
 }
 
 func (w *write) end() int64 { return w.offset + int64(len(w.data)) }
@@ -232,6 +234,7 @@ func (s *System) issue(file *Node, w write) Error {
 	case w.data == nil:
 		w.follows = s.log(change{replaced: []entry{{dir: file}}, isTruncation: true})
 		file.truncated = w.follows
+		_, w.isNamePending = s.findChange(file.named)
 	case w.end() <= file.Size() && !file.current.hasHole(w.offset, w.end()): // it stays in place
 	case s.StrictDirectories:
 		w.follows = file.truncated

@@ -109,6 +109,7 @@ func TestSizeNeedsItsData(t *testing.T) {
 	for sequence, impossible := range map[string]string{
 		"truncate a 0, write a 0, fsync .":                      "a=a400",
 		"truncate a 0, write a 0, fsync a, rename a b, fsync .": "-a b=a400",
+		"rename a b, fsync ., truncate a 0, write a 0":          "-a b=a400",
 		"write a 0, rename a b, fsync .":                        "-a b=a400",
 	} {
 		if isPossible(parseSequence(sequence), true, parseState(impossible), 200) {

@@ -28,8 +28,7 @@ func (s *System) loseWrites(n *Node, lost changeSet, fate Fate, random func(n in
 	case fate == Reordered:
 		whole, how = n.reorder(random)
 	}
-	// Btrfs logs a file's size with its new name, but not the truncation that released its data.
-	if isRenamed := n.named != n.created; s.StrictDirectories && isRenamed {
+	if s.StrictDirectories {
 		how += n.shorten(regrown, random)
 	}
 	if s.spares(n.Path) { // only now, so that the other files get the same random numbers
@@ -46,8 +45,12 @@ func (s *System) loseWrites(n *Node, lost changeSet, fate Fate, random func(n in
 	return []string{what}
 }
 
-// regrownSizes returns the sizes to which the file has grown after an unsynced truncation.
+// regrownSizes returns the sizes to which a file has grown after an unsynced truncation, if it has
+// a name that was not durable by then. Btrfs logs the size with the name, but not the truncation.
 func (n *Node) regrownSizes() (sizes []int64) {
+	if n.named == n.created {
+		return nil
+	}
 	size, wasShortened := n.durable.size, false
 	for i, w := range n.unsynced {
 		next := sizeAfter(size, n.unsynced[i:i+1])
@@ -57,7 +60,8 @@ func (n *Node) regrownSizes() (sizes []int64) {
 		if wasShortened && next > size {
 			sizes = append(sizes, next)
 		}
-		size, wasShortened = next, wasShortened || next < size
+		hasNewName := w.isNamePending || w.follows < n.named
+		size, wasShortened = next, wasShortened || next < size && hasNewName
 	}
 	return sizes
 }
