@@ -53,6 +53,23 @@ func TestTypes(t *testing.T) {
 	}
 }
 
+// TestTypesOfAViolatedHistory checks the fields that only the verdict on a wrong read has.
+func TestTypesOfAViolatedHistory(t *testing.T) {
+	h, err := history.Read([]byte(`{:process 0, :type :invoke, :f :write, :value 1}
+{:process 0, :type :ok, :f :write, :value 1}
+{:process 0, :type :invoke, :f :read, :value nil}
+{:process 0, :type :ok, :f :read, :value 2}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	verdict := h.Verdict()
+	var value any
+	if err := json.Unmarshal(verdict.JSON(), &value); err != nil || len(verdict.Unexplained) != 1 {
+		t.Fatalf("want one unexplained response; got %v:\n%s", err, verdict.JSON())
+	}
+	readSource(t).compare(t, "verdict", "history.jsonVerdict", value)
+}
+
 // compare reports each field of a decoded JSON object that does not match the named Go type.
 func (s *source) compare(t *testing.T, where, of string, value any) {
 	kinds := map[string]field{}

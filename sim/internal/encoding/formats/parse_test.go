@@ -179,7 +179,7 @@ func (r *reader) jsonType(t ast.Expr) (kind, of string) {
 func jsonTypeOf(name string) string {
 	switch name {
 	case "string", "Status", "jsonString", "digest", "servers", "name", "Seeds", "Shard", "seedText",
-		"hashText":
+		"hashText", "Bytes":
 		return "string"
 	case "names":
 		return "strings"
