@@ -87,7 +87,7 @@ func TestStoreSurvivesEarlierRename(t *testing.T) {
 	}
 }
 
-// TestRenamedFileKeepsOldData checks states that btrfs leaves, and that ext4 and XFS cannot.
+// TestRenamedFileKeepsOldData checks states that were observed on btrfs, but not on ext4 or XFS.
 func TestRenamedFileKeepsOldData(t *testing.T) {
 	for sequence, observed := range map[string]string{
 		"truncate a 0, write a 0, rename a b, fsync .":              "-a b=a400",
@@ -104,7 +104,8 @@ func TestRenamedFileKeepsOldData(t *testing.T) {
 	}
 }
 
-// TestSizeNeedsItsData checks the limits of that behavior.
+// TestSizeNeedsItsData checks that old data gets a new size only from an unsynced truncation of a
+// file that has a new name.
 func TestSizeNeedsItsData(t *testing.T) {
 	for sequence, impossible := range map[string]string{
 		"truncate a 0, write a 0, fsync .":                      "a=a400",
