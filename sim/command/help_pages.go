@@ -62,6 +62,9 @@ Interpreting the results:
   - Settings are compared in pairs of runs with the same seed, which reveals small differences.
   - The Bonferroni correction keeps the confidence at 95% for all comparisons together. The report
     recommends no setting as long as another one might be more than 10% better.
+  - Latency begins when a request is due. A setting is not recommended if its latency is lower only
+    because more of its requests do not complete.
+  - If num_clients or workload.arrivals.rate varies, -html also plots latency against throughput.
   - The metric outage measures unavailability: clients have requests outstanding and none completes.
     Clients notice a crashed process immediately. If a server goes silent (power_loss, pause), they
     wait for workload.timeout even when there is a new leader; the metric downtime excludes this

@@ -54,7 +54,7 @@ var scenarioGroups = []struct {
 	{`Tuning studies (run one with "sim study NAME")`,
 		`lan regions satellite size fsync disk pre-vote reads protocols`},
 	{`Published results (reproduce one with "sim study NAME")`,
-		`crashed-leader split-rate wan-elections majority single-server-queue`},
+		`crashed-leader split-rate wan-elections majority single-server-queue capacity`},
 	{`Performance baselines (compare versions with "sim study NAME -against VERSION")`,
 		`steady quorum-reads lease-reads little-behind far-behind diverged long-crash`},
 	{"Self-test and benchmark",

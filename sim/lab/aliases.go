@@ -75,5 +75,8 @@ type Hash = trace.Hash
 // Numbers holds the metrics of a run, such as its latency and downtime.
 type Numbers = metrics.Numbers
 
+// Latency holds the percentiles P50 and P99 of a set of latencies, and their maximum, Longest.
+type Latency = metrics.Latency
+
 // A State describes the servers, clients, and messages of a run at a [Moment].
 type State = inspect.State

@@ -70,6 +70,13 @@ type Record struct {
 	// Membership is the cluster configuration (thesis §4) in an entry or a snapshot, or the
 	// configuration that an operator requests.
 	Membership raft.Membership
+
+	// The remaining fields affect only the metrics of a run. They are not part of the trace hash.
+
+	// Waited is the time for which an Invoked request had been due, not counting startup.
+	Waited vtime.Duration
+	// Unsent is the number of requests that were due but had not been sent when the run Finished.
+	Unsent uint32
 }
 
 // Kind identifies the type of a [Record].

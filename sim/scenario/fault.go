@@ -391,3 +391,13 @@ func readGroups(r *toml.Reader, n *toml.Node) (list []side, valid bool) {
 	}
 	return list, valid
 }
+
+// warnOfSlowGroupCommit warns of group commit in a scenario that lists a slow_cpu fault.
+func warnOfSlowGroupCommit(r *toml.Reader, root *toml.Node, s *Scenario) {
+	isSlow := func(f fault.Fault) bool { return f.Do == record.SlowCPU }
+	if n := nodeAt(root, "storage.group_commit"); s.Cluster.Server.GroupCommit &&
+		isChosen(r, root, n) && slices.ContainsFunc(s.Cluster.Faults, isSlow) {
+		r.Warnf(n.At, "slow_cpu disables storage.group_commit on its servers while it lasts; "+
+			"without fsync_blocks, writes still share an fsync")
+	}
+}

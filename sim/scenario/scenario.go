@@ -247,6 +247,7 @@ func Read(in Input) (Resolved, error) {
 		return Resolved{Scenario: s, root: root, generated: true}, nil
 	}
 	warnOfUnusedExpectations(&r, root, s)
+	warnOfSlowGroupCommit(&r, root, s)
 	if problem := s.exceededLimit(); problem != "" {
 		return fail("%s", problem)
 	}

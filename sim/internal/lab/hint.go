@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
@@ -64,11 +66,13 @@ func (repeater) hints(l *Lab, s *scenario.Scenario, r *Result) (hints []Hint) {
 			Add:  "[expect]\nmin_answered_ratio = 0",
 		})
 	}
-	if h := l.incompleteChangeHint(s, r); h != nil {
-		hints = append(hints, *h)
-	}
-	if h := l.idleClusterHint(s, r); h != nil {
-		hints = append(hints, *h)
+	for _, h := range []*Hint{
+		l.incompleteChangeHint(s, r), cmp.Or(l.idleClusterHint(s, r), l.shortLoadHint(s, r)),
+		l.lanesHint(s, r), l.lateScriptHint(s), l.idleRestoreHint(),
+	} {
+		if h != nil {
+			hints = append(hints, *h)
+		}
 	}
 	if warning, rho := s.ShortLeases(); warning != "" {
 		hints = append(hints, Hint{
@@ -128,6 +132,27 @@ func noEffectHints(s *scenario.Scenario, r *Result) (hints []Hint) {
 		})
 	}
 	return hints
+}
+
+// idleRestoreHint returns a hint that names the targets of fail_restore faults on which no restore
+// has failed, or nil if there are none.
+func (l *Lab) idleRestoreHint() *Hint {
+	var idle raft.ServerSet
+	for i := range l.faults {
+		if f := &l.faults[i]; isInjection(f, faultverb.FailRestore) {
+			idle |= f.Servers
+		}
+	}
+	for id := idle.Next(raft.None); id != raft.None; id = idle.Next(id) {
+		if l.world.Server(id).HasMetFailRestore() {
+			idle = idle.Without(id)
+		}
+	}
+	if idle == 0 {
+		return nil
+	}
+	return &Hint{Says: fmt.Sprintf("No restore failed on %v. The fault fail_restore affects only "+
+		"a server that installs a snapshot, or restarts from one.", idle)}
 }
 
 // recoveryHints returns a hint if a reinstall or revert_disk fault erased a server's durable state.
@@ -216,82 +241,6 @@ func (l *Lab) incompleteChangeHint(s *scenario.Scenario, r *Result) *Hint {
 		h.Add = fmt.Sprintf("[expect]\nat_least = {%v = %d}", coverage.ChangeDone, all)
 	}
 	return &h
-}
-
-// idleClusterHint returns a hint that lists the faults that were due after all requests had
-// finished, and suggests a longer workload. It returns nil if there are no such faults or the
-// scenario has no requests.
-func (l *Lab) idleClusterHint(s *scenario.Scenario, r *Result) *Hint {
-	if r.Ops.Total == 0 {
-		return nil
-	}
-	var faults []string
-	var last, until vtime.Time
-	for _, i := range l.load.idle {
-		f := l.world.Faults().Fault(int(i.number) - 1)
-		faults = append(faults, fmt.Sprintf("#%d %s, at %v",
-			i.number, vocabulary.FaultText(f.String()), formatDuration(i.at.Sub(0))))
-		last, until = i.at, max(until, i.at.Add(f.For))
-	}
-	if due := l.missedNemesis(s, r); due != vtime.Never {
-		faults = append(faults,
-			fmt.Sprintf("the first random fault, at %v", formatDuration(due.Sub(0))))
-		last, until = max(last, due), max(until, due, busyUntil(s))
-	}
-	if len(faults) == 0 {
-		return nil
-	}
-	message := fmt.Sprintf("All requests had finished by %s, so these faults hit an idle cluster: "+
-		"%s. To keep requests running during the faults, add",
-		formatDuration(l.load.end.Sub(0)), joinFirstFew(faults))
-	return &Hint{Says: message, Add: moreRequests(s, last, until)}
-}
-
-// missedNemesis returns the time at which the first nemesis fault was due, if all requests had
-// finished before then. Otherwise it returns [vtime.Never].
-func (l *Lab) missedNemesis(s *scenario.Scenario, r *Result) vtime.Time {
-	due := l.world.NemesisFirstDraw()
-	if !r.Struck.Idle || l.load.remaining > 0 || due <= l.load.end ||
-		due >= vtime.Time(s.Cluster.Duration) {
-		return vtime.Never
-	}
-	return due
-}
-
-// busyUntil returns how long the workload must last to overlap with the nemesis's faults. The
-// result is the nemesis's stop time, if set. Otherwise it is the time by which the nemesis has
-// probably injected two faults.
-func busyUntil(s *scenario.Scenario) vtime.Time {
-	p := s.Cluster.Nemesis
-	until := p.Stop
-	if until == 0 {
-		interval := vtime.Duration(p.Every.Usual())
-		until = p.Start.Add(interval).Add(interval)
-	}
-	return min(until, vtime.Time(s.Cluster.Duration))
-}
-
-// moreRequests returns TOML lines that keep the clients busy up to the time until. For a scripted
-// workload, the lines instead add one request at the time last, which is when the last fault
-// occurs.
-func moreRequests(s *scenario.Scenario, last, until vtime.Time) string {
-	const minPause, maxRequests = 100 * vtime.Millisecond, 1_000_000
-	c := &s.Cluster.Client
-	switch length := until.Sub(0); {
-	case len(c.Script) > 0:
-		return fmt.Sprintf("[[workload.script]]\nat = %q\nclient = \"c1\"\nget = %q",
-			last.Sub(0), c.Script[0].Key)
-	case c.Arrivals.Rate > 0:
-		const perThousandSeconds = 1000
-		seconds := uint64(length/vtime.Second) + 1
-		each := seconds * c.Arrivals.Rate / perThousandSeconds / uint64(s.Cluster.Clients)
-		// Add 50% plus 10, because random arrivals may be faster than the mean rate.
-		return fmt.Sprintf("[workload]\nrequests_per_client = %d", min(each+each/2+10, maxRequests))
-	default:
-		pause := max(minPause, length/1000/minPause*minPause)
-		return fmt.Sprintf("[workload]\nthink_time = %q\nrequests_per_client = %d",
-			pause, length/pause+1)
-	}
 }
 
 // joinFirstFew joins the first listMax names and appends the number of omitted names.

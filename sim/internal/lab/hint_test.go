@@ -42,7 +42,6 @@ kinds = {crash = 1, isolate = 1}
 `
 
 const joinsAndDies = `num_nodes = 3
-duration = "2s"
 [[fault]]
 at = "50ms"
 do = "add_node"

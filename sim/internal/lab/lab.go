@@ -328,7 +328,7 @@ const frequentKinds = 1<<record.Sent | 1<<record.Delivered | 1<<record.TimerFire
 func (l *Lab) measure(r *record.Record) {
 	l.meter.Observe(r)
 	switch r.Kind {
-	case record.Returned:
+	case record.Invoked, record.Returned:
 		l.load.observe(r)
 	case record.FaultBegan:
 		l.load.observe(r)

@@ -1,19 +1,23 @@
 package lab
 
 import (
+	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
 
-// A loadTracker follows a run's records to find the faults that are injected after all client
-// requests have finished.
+// A loadTracker follows a run's records to find out how long its load has lasted, and which faults
+// are injected after that.
 type loadTracker struct {
 	remaining int        // requests outstanding or not yet sent
 	end       vtime.Time // when the last request finished, if remaining is 0
 	faults    int        // number of faults in the scenario; nemesis faults have higher numbers
 	idle      []idleFault
+
+	firstDue, lastDue vtime.Time // of the requests that were sent
+	hasClientFaults   bool
 }
 
 // An idleFault is a fault of the scenario that was injected after all requests had finished.
@@ -23,17 +27,24 @@ type idleFault struct {
 }
 
 func (d *loadTracker) reset(c *world.Config) {
-	*d = loadTracker{remaining: c.Requests(), faults: len(c.Faults), idle: d.idle[:0]}
+	*d = loadTracker{
+		remaining: c.Requests(), faults: len(c.Faults), idle: d.idle[:0], firstDue: vtime.Never,
+	}
 }
 
 func (d *loadTracker) observe(r *record.Record) {
 	switch r.Kind {
+	case record.Invoked:
+		if due := metrics.DueAt(r); r.Action != record.OpenSession {
+			d.firstDue, d.lastDue = min(d.firstDue, due), max(d.lastDue, due)
+		}
 	case record.Returned:
 		if r.Action != record.OpenSession {
 			d.remaining--
 			d.end = r.At
 		}
 	case record.FaultBegan:
+		d.hasClientFaults = d.hasClientFaults || r.Value != ""
 		if d.remaining == 0 && r.Success && r.Number <= uint64(d.faults) && !endsOthers(r.Verb) {
 			d.idle = append(d.idle, idleFault{r.Number, r.At})
 		}

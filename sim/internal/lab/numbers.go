@@ -3,13 +3,27 @@ package lab
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 )
+
+// addMetrics adds the latency, throughput, and unavailability of the run to r.
+func (l *Lab) addMetrics(r *Result) {
+	outages := l.world.Outages(l.meter.LackedLeader)
+	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)
+	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, outages), l.world.SentBytes()
+	r.stoppage = l.meter.Stoppage()
+	r.regions = l.meter.Regions(func(client uint32) uint32 { return world.Unsent(l.world, client) })
+	if len(l.faults) > 0 && len(r.Numbers.Leaderless) <= 1 {
+		r.usualResponse = l.meter.UsualResponse()
+	}
+}
 
 // jsonNumbers is the JSON form of a run's metrics.
 type jsonNumbers struct {
@@ -18,14 +32,22 @@ type jsonNumbers struct {
 	// the sum of those periods; null for a black box that reports no roles
 	WithoutLeader *vtime.Duration `json:"without_leader_ns"`
 
-	P50     vtime.Duration `json:"p50_ns"`     // median latency of completed requests
+	// median latency of completed requests, from the time at which each was due
+	P50     vtime.Duration `json:"p50_ns"`
 	P99     vtime.Duration `json:"p99_ns"`     // 99th percentile latency
 	Longest vtime.Duration `json:"longest_ns"` // maximum latency
+	Due     int            `json:"due"`        // number of requests that were due
+	// the due requests that did not complete, and so have no latency
+	Omitted omissions `json:"omitted"`
 	// latency by the region of the client; present only if the clients are in several regions
 	Regions []jsonRegion `json:"regions,omitempty"`
 
-	// throughput in ops/s, from the first request to the last response
+	// throughput in ops/s, which is served divided by window_ns
 	Answers decimal `json:"answers_per_second"`
+	// the time in which load was offered: from the sending of the first request until the workload
+	// has no request left, the cluster heals, or the run ends
+	Window vtime.Duration `json:"window_ns"`
+	Served int            `json:"served"` // number of requests that completed in that time
 	// messages between servers per completed request
 	Messages decimal `json:"messages_per_answer"`
 	// bytes between servers per completed request
@@ -35,6 +57,32 @@ type jsonNumbers struct {
 	Downtime vtime.Duration `json:"downtime_ns"`
 	// staleness of reads; present only with reads = "stale"
 	Stale *jsonStale `json:"stale_reads,omitempty"`
+}
+
+// omissions counts the requests that the latency percentiles omit.
+type omissions struct {
+	Unknown    int `json:"unknown"`    // ended with an unknown outcome, as after a timeout
+	Refused    int `json:"refused"`    // rejected
+	Unfinished int `json:"unfinished"` // outstanding or still unsent when the run ended
+}
+
+func (r *Result) omissions() omissions {
+	all := r.Numbers.Due - r.Numbers.Answered
+	return omissions{r.Ops.Unknown, r.Ops.Refused, all - r.Ops.Unknown - r.Ops.Refused}
+}
+
+// String lists the counts that are not zero.
+func (o omissions) String() string {
+	var parts []string
+	add := func(count int, what string) {
+		if count > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", count, what))
+		}
+	}
+	add(o.Refused, "rejected")
+	add(o.Unknown, "with unknown outcome")
+	add(o.Unfinished, "unfinished")
+	return strings.Join(parts, ", ")
 }
 
 // jsonStale is the JSON form of the statistics on stale reads. A read's staleness is the age of the
@@ -64,13 +112,9 @@ func (r *Result) perOp(n uint64) decimal {
 	return decimal(1000 * n / uint64(r.Numbers.Answered))
 }
 
-// opsPerSecond returns the throughput between the first request and the last response.
+// opsPerSecond returns the throughput.
 func (r *Result) opsPerSecond() decimal {
-	n := &r.Numbers
-	if n.Span == 0 {
-		return 0
-	}
-	return decimal(1000 * int64(n.Answered) * int64(vtime.Millisecond) / max(1, int64(n.Span)/1000))
+	return decimal(metrics.Throughput(r.Numbers.Served, r.Numbers.Window))
 }
 
 // ifRoles returns a pointer to value, or nil if the servers of r do not report their roles.
@@ -91,7 +135,8 @@ func (r *Result) jsonNumbers() jsonNumbers {
 	return jsonNumbers{
 		Leaderless: append([]vtime.Duration{}, n.Leaderless...), WithoutLeader: ifRoles(r, all),
 		P50: n.Latency.P50, P99: n.Latency.P99, Longest: n.Latency.Longest,
-		Answers:  r.opsPerSecond(),
+		Due: n.Due, Omitted: r.omissions(),
+		Answers: r.opsPerSecond(), Window: n.Window, Served: n.Served,
 		Messages: r.perOp(r.Messages), Bytes: r.perOp(r.SentBytes),
 		Downtime: n.Downtime, Stale: stale, Regions: r.jsonRegions(),
 	}
@@ -103,7 +148,15 @@ func (r *Result) latencyText() string {
 	if n.Answered == 0 {
 		return ""
 	}
-	return formatLatency(n.Latency)
+	if n.Answered >= n.Due {
+		return formatLatency(n.Latency)
+	}
+	return fmt.Sprintf("%s; %s (%v)", formatLatency(n.Latency),
+		omissionText(n.Due-n.Answered, n.Due), r.omissions())
+}
+
+func omissionText(omitted, due int) string {
+	return fmt.Sprintf("omits %d of %s", omitted, text.Count(due, "due request"))
 }
 
 func formatLatency(l metrics.Latency) string {
@@ -113,7 +166,11 @@ func formatLatency(l metrics.Latency) string {
 
 // throughputText formats the throughput and the network traffic per request.
 func (r *Result) throughputText() string {
-	return fmt.Sprintf("%s ops/s; %s messages and %s bytes per op", formatShort(r.opsPerSecond()),
+	rate := formatShort(r.opsPerSecond()) + " ops/s"
+	if later := r.Numbers.Answered - r.Numbers.Served; later > 0 {
+		rate += fmt.Sprintf(" until healing (%d completed later)", later)
+	}
+	return fmt.Sprintf("%s; %s messages and %s bytes per op", rate,
 		formatShort(r.perOp(r.Messages)), formatShort(r.perOp(r.SentBytes)))
 }
 
@@ -152,12 +209,12 @@ func (r *Result) unavailableText() string {
 
 // waitedOnlyForLatency reports whether the longest wait for a response was ordinary latency rather
 // than unavailability. For this to hold, the cluster must have kept its leader and completed every
-// request. If any fault was injected, the wait must also be close to the median latency.
+// request. If any fault was injected, the wait must also be close to the median response time.
 func (r *Result) waitedOnlyForLatency() bool {
 	const ordinary = 3 // multiple of the median; a client's first request also opens its session
 	n := &r.Numbers
 	return len(n.Leaderless) <= 1 && r.Ops.Answered() == r.Ops.Total &&
-		(r.Struck.Began == 0 || r.Unavailable <= ordinary*n.Latency.P50)
+		(r.Struck.Began == 0 || r.Unavailable <= ordinary*r.usualResponse)
 }
 
 // electionsText formats the number of elections won and the time during which no leader could

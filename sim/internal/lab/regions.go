@@ -29,12 +29,14 @@ type jsonRegion struct {
 	P50     vtime.Duration `json:"p50_ns"`     // median latency
 	P99     vtime.Duration `json:"p99_ns"`     // 99th percentile latency
 	Longest vtime.Duration `json:"longest_ns"` // maximum latency
+	Omitted int            `json:"omitted"`    // number of due requests that did not complete
 }
 
 func (r *Result) jsonRegions() (all []jsonRegion) {
 	for _, region := range r.regions {
 		l := region.Latency
-		all = append(all, jsonRegion{region.Name, region.Answered, l.P50, l.P99, l.Longest})
+		all = append(all,
+			jsonRegion{region.Name, region.Answered, l.P50, l.P99, l.Longest, region.Omitted})
 	}
 	return all
 }
@@ -45,6 +47,9 @@ func (r *Result) writeRegions(b *verdictWriter) {
 		latency := "no request completed"
 		if region.Answered > 0 {
 			latency = formatLatency(region.Latency)
+		}
+		if region.Omitted > 0 {
+			latency += "; " + omissionText(region.Omitted, region.Answered+region.Omitted)
 		}
 		b.entry("", "clients in %s: %s", cmp.Or(region.Name, "no region"), latency)
 	}

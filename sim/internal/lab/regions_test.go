@@ -23,7 +23,7 @@ network.link = [{between = ["us", "ap"], latency = "80ms"}, {between = ["us", "m
 		got[i].P99, got[i].Longest = 0, 0
 	}
 	// A request takes a round trip to the leader, one to a follower, and a sync of 1ms.
-	want := []jsonRegion{{"ap", 5, 163 * ms, 0, 0}, {Region: "moon"}, {"", 5, 5 * ms, 0, 0}}
+	want := []jsonRegion{{"ap", 5, 163 * ms, 0, 0, 0}, {Region: "moon", Omitted: 5}, {"", 5, 5 * ms, 0, 0, 0}}
 	if !slices.Equal(got, want) {
 		t.Errorf("the regions are %v, want %v", got, want)
 	}

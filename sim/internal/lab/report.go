@@ -127,7 +127,7 @@ type jsonResult struct {
 	// requests outstanding and none completed. It starts with a request, or when a client begins to
 	// wait for a leader, and ends with the next completed request of any client. Failed requests
 	// and the pauses after them do not end it. Time in which no client has requests left does not
-	// count
+	// count, and neither does the wait of a client that is stopped or cut off from every server
 	Outage     int64       `json:"outage_ns"`
 	OutageFrom int64       `json:"outage_from_ns"` // start time of that period
 	Numbers    jsonNumbers `json:"numbers"`        // metrics of the run

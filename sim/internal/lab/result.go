@@ -120,6 +120,9 @@ type Result struct {
 
 	stoppage metrics.Stoppage // why the cluster could not make progress, if it ever stopped
 	regions  []metrics.Region // nil unless the clients are in several regions
+	// usualResponse is the median time from sending a request to its response. It is computed only
+	// for a run with faults and a single leader.
+	usualResponse vtime.Duration
 
 	workload     string       // how a workload program has passed, or ""
 	ending       string       // if set, it replaces the text of Ending
@@ -171,7 +174,7 @@ func (o *Ops) Answered() int { return o.OK + o.Error }
 
 // errorsName returns the words for the requests that Ops.Error counts.
 func (r *Result) errorsName() string {
-	if r.Ops.Error > opsOf(&r.Marks).Error {
+	if r.Ops.Error > int(r.Marks[coverage.RequestKeyExists]+r.Marks[coverage.RequestKeyMissing]) {
 		return "with a failed condition"
 	}
 	return `"key exists" or "key missing"`
@@ -225,10 +228,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Excused: l.checker.Excuses(), Searched: l.checker.Searched(),
 		Exempt: l.exemptions(),
 	}
-	outages := l.world.Outages(l.meter.LackedLeader)
-	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)
-	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, outages), l.world.SentBytes()
-	r.stoppage, r.regions = l.meter.Stoppage(), l.meter.Regions()
+	l.addMetrics(&r)
 	r.Ops.Total = world.Requests(l.world)
 	r.Ops.Pending = r.Ops.Total - r.Ops.OK - r.Ops.Error - r.Ops.Refused - r.Ops.Unknown
 	checks := check.Checks()

@@ -17,6 +17,9 @@ type clientFaults struct {
 	states []server.State // by client number; nil unless some fault of the run names a client
 	// held lists the events that wait at a clogged link or a stopped client, in order of arrival.
 	held []clientEvent
+	// absent lists the clients that no cluster could serve, because they are stopped or cut off
+	// from every server.
+	absent []uint32
 }
 
 // updateFaults puts the clients and their links into the state that the active faults require.
@@ -24,6 +27,8 @@ func (cs *clients) updateFaults(faults *fault.Timeline) {
 	if cs.faults.states == nil {
 		cs.faults.states = make([]server.State, len(cs.byNumber))
 	}
+	cs.updateOutage()
+	cs.faults.absent = cs.faults.absent[:0]
 	var conditions []network.ClientCondition
 	for f, links := range faults.OnClientLinks() {
 		conditions = append(conditions, network.ClientCondition{
@@ -42,6 +47,9 @@ func (cs *clients) updateFaults(faults *fault.Timeline) {
 		case *state != server.Down:
 			*state = server.Down
 			cs.crash(number)
+		}
+		if cs.isStopped(number) || cs.reachable(number) == 0 {
+			cs.faults.absent = append(cs.faults.absent, number)
 		}
 	}
 	cs.releaseHeld()

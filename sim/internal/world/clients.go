@@ -25,6 +25,7 @@ type clients struct {
 	leaderless   int             // lanes that wait for a leader
 	attempts     uint64          // requests sent so far, including retries
 	waits        waits
+	delays       Delays
 	challengers  challengers
 	faults       clientFaults
 	// changed is nil without an [audit]. For each key that a client has tried to change, it counts
@@ -42,6 +43,7 @@ func (cs *clients) reset(env *environment, c *cluster, n *network.Network, event
 	*cs = clients{
 		environment: env, cluster: c, network: n, events: events, byNumber: cs.byNumber,
 		requestsLeft: env.config.Requests(), waits: waits{ended: cs.waits.ended[:0]},
+		delays: Delays{StartupEnd: vtime.Never},
 	}
 	for len(cs.byNumber) <= int(cs.config.Clients) {
 		cs.byNumber = append(cs.byNumber, client.Client{})
@@ -81,6 +83,9 @@ func (cs *clients) lane(r *server.Request) *client.Lane {
 // start schedules the first request of every client.
 func (cs *clients) start() {
 	cs.challengers.haveBegun = true
+	if cs.changed != nil { // the audit has had a response
+		cs.endStartup()
+	}
 	for number := uint32(1); number <= cs.config.Clients; number++ {
 		if cs.byNumber[number].IsOpenLoop() {
 			cs.scheduleArrival(number)
@@ -120,12 +125,12 @@ func (cs *clients) scheduleArrival(number uint32) {
 
 // onArrival assigns an open-loop client's new request to a free lane, or queues it.
 func (cs *clients) onArrival(number uint32) {
-	c := &cs.byNumber[number]
-	c.Arrive()
+	lane, ok := cs.byNumber[number].Arrive(cs.recorder.Now())
 	cs.scheduleArrival(number)
-	if lane, ok := c.FreeLane(); ok {
-		c.Take()
+	if ok {
 		cs.issueRequest(number, lane)
+	} else if cs.leaderless == 0 { // otherwise, one more lane would wait too
+		cs.delays.ForLane++
 	}
 }
 
@@ -137,7 +142,7 @@ func (cs *clients) continueLane(number, lane uint32) {
 	case !c.IsOpenLoop():
 		cs.scheduleNext(number, lane)
 	case c.Queued() > 0:
-		c.Take()
+		c.Take(lane)
 		cs.issueRequest(number, lane)
 	default:
 		c.Release(lane)
@@ -156,8 +161,11 @@ func (cs *clients) issueRequest(number, lane uint32) {
 		cs.wake(number, lane, 0)
 		return
 	}
-	if l.Open() == 0 && !client.Discovers(cs.config.Client.Route) {
-		cs.redirect(number, l)
+	if l.Open() == 0 {
+		l.Assign(cs.recorder.Now())
+		if !client.Discovers(cs.config.Client.Route) {
+			cs.redirect(number, l)
+		}
 	}
 	c.ChooseServer(l, cs.cluster.members)
 	if l.Server == raft.None {
@@ -165,7 +173,7 @@ func (cs *clients) issueRequest(number, lane uint32) {
 	}
 	if l.Server == raft.None {
 		cs.updateOutage()
-		l.Leaderless = true
+		l.AwaitLeader()
 		cs.leaderless++
 		return
 	}
@@ -214,6 +222,9 @@ func (cs *clients) recordBegin(number, lane uint32, request *client.Request) {
 	r.Action, r.Key, r.Success = o.Action, o.Key, client.IsOversized(o.Key, o.Value, o.Expected)
 	r.Value, r.Text = cs.recorded(o.Value), cs.recorded(o.Expected)
 	r.Digest, r.Index, r.Number = record.Digest(request.Command), request.Session, request.Sequence
+	if !request.OpensSession() {
+		r.Waited = cs.noteSent(c, request.Wait)
+	}
 	cs.recorder.Close()
 	o.InvokedAt = cs.recorder.Now()
 	if cs.changed != nil && !isRead(o) {
@@ -260,8 +271,7 @@ func (cs *clients) endRequest(e *clientEvent) {
 	}
 	opens, operation := l.Request().OpensSession(), l.Open()
 	if !opens && e.outcome.Answered() {
-		cs.waits.end(cs.recorder.Now())
-		cs.answersLeft -= min(cs.answersLeft, 1)
+		cs.noteAnswer()
 	}
 	if e.outcome == record.OK {
 		cs.byNumber[number].NoteSuccess(&l.Request().Operation, e.value)
@@ -300,6 +310,17 @@ func (cs *clients) endRequest(e *clientEvent) {
 	cs.continueLane(number, lane)
 }
 
+// noteAnswer accounts for a request of the workload that has completed.
+func (cs *clients) noteAnswer() {
+	now := cs.recorder.Now()
+	cs.waits.end(now)
+	cs.endStartup() // a black box may not report its role
+	if cs.answersLeft == 1 {
+		cs.loadEnd = min(cs.loadEnd, now)
+	}
+	cs.answersLeft -= min(cs.answersLeft, 1)
+}
+
 // wakeLeaderless wakes the lanes that wait for a leader, if there is one now.
 func (cs *clients) wakeLeaderless() {
 	if cs.leaderless == 0 || cs.cluster.leader() == raft.None {
@@ -335,11 +356,4 @@ func (cs *clients) isStale(e *clientEvent) bool {
 		return cs.haveStopped() // the lane would begin another request
 	}
 	return !l.IsBackingOff(r.Operation)
-}
-
-// updateOutage updates the measurement of unavailability through the current time. It must be
-// called before a client starts or stops waiting. Once the clients have stopped,
-// a lane without an open request does not count as waiting.
-func (cs *clients) updateOutage() {
-	cs.waits.update(cs.recorder.Now(), cs.open > 0 || cs.leaderless > 0 && !cs.haveStopped())
 }

@@ -34,6 +34,9 @@ func (w *World) execute(s *server.Server) {
 		w.hosts.interrupt(s)
 	}
 	w.cluster.committed = max(w.cluster.committed, s.CommitIndex())
+	if w.clients.isStartingUp() && s.Role() == raft.Leader {
+		w.clients.endStartup()
+	}
 	if w.clients.leaderless+len(w.transfers.requested)+len(w.faults.shutdowns) > 0 {
 		w.checkLeader()
 	}

@@ -65,6 +65,9 @@ func (w *World) finish() {
 			Kind: record.Finished, Ending: w.ending, Count: uint32(w.clients.requestsLeft),
 			Text: w.ending.String(),
 		}
+		for number := range w.config.Clients {
+			r.Unsent += Unsent(w, number+1)
+		}
 		if b := &w.storm; w.ending == record.Stormed {
 			r.Servers, r.Peer = raft.SetOf(b.from), b.to
 			r.Number, r.Bound = b.messages, w.Now().Sub(b.began)

@@ -35,6 +35,25 @@ func (w *waits) end(now vtime.Time) {
 	w.ended, w.current = append(w.ended, w.current), vtime.Span{From: now, To: now}
 }
 
+// updateOutage updates the measurement of unavailability through the current time. It must be
+// called before a client starts or stops waiting. Once the clients have stopped, a lane without an
+// open request does not count as waiting. Neither does any lane of an absent client.
+func (cs *clients) updateOutage() {
+	open, leaderless := cs.open, cs.leaderless
+	for _, number := range cs.faults.absent {
+		lanes := cs.byNumber[number].Lanes
+		for i := range lanes {
+			if lanes[i].Open() != 0 {
+				open--
+			}
+			if lanes[i].Leaderless {
+				leaderless--
+			}
+		}
+	}
+	cs.waits.update(cs.recorder.Now(), open > 0 || leaderless > 0 && !cs.haveStopped())
+}
+
 // Outages returns the periods of unavailability so far. An outage starts when a client sends a
 // request or begins to wait for a leader. It ends at the next response or, if none follows, when
 // the last request ends.

@@ -24,12 +24,15 @@ type idleMeter struct {
 
 type request struct{ client, operation uint32 }
 
-// An attempt records when a request was invoked and where it was last sent.
+// An attempt records when a request began and where it was last sent.
 type attempt struct {
-	began vtime.Time
+	began startTimes
 	to    raft.ServerID
 	event uint64 // event that sent it, or 0 if that server will not respond
 }
+
+// startTimes holds the times at which a request was due and was first sent.
+type startTimes struct{ due, sent vtime.Time }
 
 // An idlePeriod is a period in which the leader had no request. The field answered is the time of
 // the next response.
@@ -85,17 +88,17 @@ func (a *idleMeter) markReady(now vtime.Time) {
 	}
 }
 
-// observe processes the next record. If r concerns a request, observe returns the time at which
-// that request was invoked. It does not yet see leader changes at the virtual time of r.
-func (a *idleMeter) observe(r *record.Record) (began vtime.Time) {
+// observe processes the next record. If r concerns a request, observe returns the start of that
+// request. It does not yet see leader changes at the virtual time of r.
+func (a *idleMeter) observe(r *record.Record) (began startTimes) {
 	if r.Kind == record.Crashed {
 		a.open[r.Server], a.crashed[r.Server] = 0, r.Event
-		return 0
+		return startTimes{}
 	}
 	req := request{r.Client, r.Operation}
 	last := a.requests.take(req)
 	if r.Kind == record.Invoked {
-		last = attempt{began: r.At}
+		last = attempt{began: startTimes{DueAt(r), r.At}}
 	}
 	switch r.Kind {
 	case record.Invoked, record.Retried:

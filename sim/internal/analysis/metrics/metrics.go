@@ -1,4 +1,4 @@
-// Package metrics computes the latency and unavailability of a run from its records.
+// Package metrics computes the latency, throughput, and unavailability of a run from its records.
 package metrics
 
 import (
@@ -29,12 +29,13 @@ type Meter struct {
 	stoppage   Stoppage
 	terms      map[raft.Term]bool // terms in which an election started
 
-	latencies   []vtime.Duration
-	sawRequest  bool       // whether any request was invoked
-	first, last vtime.Time // times of the first request and the last response
-	idle        idleMeter
-	stale       staleMeter
-	regions     regionMeter
+	latencies []vtime.Duration
+	responses []vtime.Duration // like latencies, but from the time of sending
+	last      vtime.Time       // time of the last response
+	load      Load
+	idle      idleMeter
+	stale     staleMeter
+	regions   regionMeter
 }
 
 // Reset prepares the meter for a new run.
@@ -44,7 +45,7 @@ func (m *Meter) Reset() {
 	m.stale.reset()
 	m.leaders.Reset()
 	m.stoppage, m.regions = Stoppage{}, regionMeter{}
-	m.leaderless, m.sawRequest, m.first, m.last = 0, false, 0, 0
+	m.leaderless, m.last, m.load, m.responses = 0, 0, Load{}, m.responses[:0]
 	m.gaps, m.latencies, m.margins = m.gaps[:0], m.latencies[:0], m.margins[:0]
 	if m.terms == nil {
 		m.terms = map[raft.Term]bool{}
@@ -65,8 +66,11 @@ func (m *Meter) Observe(r *record.Record) {
 		record.Crashed:
 		m.settle(r.At)
 		if began := m.idle.observe(r); r.Action != record.OpenSession {
+			m.load.Observe(r)
 			m.recordLatency(r, began)
 		}
+	case record.Healed, record.Finished:
+		m.load.Observe(r)
 	case record.BecameCandidate, record.BecameLeader: // a lone server skips the candidate state
 		m.terms[r.Term] = true
 	}
@@ -82,15 +86,15 @@ func (m *Meter) ObserveProgress(r *record.Record) bool {
 	return !m.StaleReads && m.leaders.ObserveProgress(r)
 }
 
-// recordLatency notes the time of the first request. If r completes a request, it records the
-// latency since began.
-func (m *Meter) recordLatency(r *record.Record, began vtime.Time) {
+// recordLatency accounts for a request if r begins or completes it.
+func (m *Meter) recordLatency(r *record.Record, began startTimes) {
 	switch {
-	case r.Kind == record.Invoked && !m.sawRequest:
-		m.sawRequest, m.first = true, r.At
+	case r.Kind == record.Invoked:
+		m.regions.addSent(r.Client)
 	case r.Kind == record.Returned && r.Outcome.Answered():
-		m.latencies = append(m.latencies, r.At.Sub(began))
-		m.regions.add(r.Client, r.At.Sub(began))
+		m.latencies = append(m.latencies, r.At.Sub(began.due))
+		m.responses = append(m.responses, r.At.Sub(began.sent))
+		m.regions.add(r.Client, r.At.Sub(began.due))
 		m.last = r.At
 	}
 }
@@ -161,7 +165,7 @@ type Numbers struct {
 	Leaderless []vtime.Duration
 	Margins    tracker.Margins // empty for black boxes
 	Stood      int             // number of terms in which an election started
-	Latency    Latency         // latency of the completed requests
+	Latency    Latency         // of the completed requests, from the time at which each was due
 	Stale      Stale
 
 	Answered int
@@ -170,6 +174,17 @@ type Numbers struct {
 	// Downtime is the length of the longest outage, excluding any time in which the next leader to
 	// respond was ready but had no request.
 	Downtime vtime.Duration
+
+	// Due is the number of requests that were due. Latency omits Due - Answered of them.
+	Due int
+	// LatencyOfDue is like Latency, but ranks the omitted requests as the slowest. A percentile
+	// that falls on one of them is 0.
+	LatencyOfDue Latency
+
+	// The throughput is Served / Window. The window lasts from the sending of the first request
+	// until the workload has no request left, the cluster heals, or the run ends.
+	Served int
+	Window vtime.Duration
 }
 
 // Latency holds the median, 99th percentile, and maximum of a set of durations.
@@ -184,6 +199,7 @@ func (m *Meter) Numbers(now vtime.Time, outages iter.Seq[[]vtime.Span]) Numbers 
 		Margins: m.margins.Settled(m.Patience, now),
 		Stood:   len(m.terms), Answered: len(m.latencies),
 		Stale: m.stale.summary(), Downtime: m.idle.downtime(outages, m.Since),
+		Due: m.load.Sent + m.load.Unsent, Served: m.load.Served, Window: m.load.Window(now),
 	}
 	for _, gap := range m.gaps {
 		if gap.To >= m.Since {
@@ -196,20 +212,30 @@ func (m *Meter) Numbers(now vtime.Time, outages iter.Seq[[]vtime.Span]) Numbers 
 	if n.Answered == 0 {
 		return n
 	}
-	n.Span, n.Latency = m.last.Sub(m.first), LatencyOf(m.latencies)
+	n.Span, n.Latency = m.last.Sub(m.load.first), LatencyOf(m.latencies)
+	n.LatencyOfDue = percentiles(m.latencies, n.Due)
 	return n
 }
 
-// LatencyOf sorts times, which must not be empty, and returns their percentiles.
+// UsualResponse returns the median time from sending a request to its response, or 0.
+func (m *Meter) UsualResponse() vtime.Duration { return LatencyOf(m.responses).P50 }
+
+// LatencyOf sorts times and returns their percentiles.
 func LatencyOf(times []vtime.Duration) Latency {
 	slices.Sort(times)
-	return Latency{quantile(times, 500), quantile(times, 990), quantile(times, 1000)}
+	return percentiles(times, len(times))
 }
 
-// quantile returns the nearest-rank quantile of the sorted times. For the median, perMille is 500.
-func quantile(times []vtime.Duration, perMille int) vtime.Duration {
-	rank := (len(times)*perMille + 999) / 1000
-	return times[max(rank, 1)-1]
+// percentiles returns the nearest-rank percentiles of total durations, given the shortest of them
+// in ascending order. A percentile is 0 if it is not among those.
+func percentiles(shortest []vtime.Duration, total int) Latency {
+	at := func(percent int64) vtime.Duration {
+		if rank := max(1, int((int64(total)*percent+99)/100)); rank <= len(shortest) {
+			return shortest[rank-1]
+		}
+		return 0
+	}
+	return Latency{at(50), at(99), at(100)}
 }
 
 // WithoutLeader returns the total and the maximum length of the periods in n.Leaderless.

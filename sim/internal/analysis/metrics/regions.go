@@ -10,6 +10,7 @@ import (
 type Region struct {
 	Name     string // "" for the clients that have no region
 	Answered int
+	Omitted  int     // requests that were due but did not complete
 	Latency  Latency // zero if no request completed
 }
 
@@ -18,6 +19,7 @@ type regionMeter struct {
 	names     []string           // the regions, in the order of their first clients
 	ofClient  []int              // an index into names for each client, starting with client 1
 	latencies [][]vtime.Duration // parallel to names; nil if there is only one region
+	sent      []int              // parallel to latencies
 }
 
 // SetRegions gives the region of each client, starting with client 1. Call it after Reset.
@@ -30,7 +32,7 @@ func (m *Meter) SetRegions(ofClient []string) {
 		r.ofClient = append(r.ofClient, slices.Index(r.names, name))
 	}
 	if len(r.names) > 1 {
-		r.latencies = make([][]vtime.Duration, len(r.names))
+		r.latencies, r.sent = make([][]vtime.Duration, len(r.names)), make([]int, len(r.names))
 	}
 }
 
@@ -43,14 +45,25 @@ func (r *regionMeter) add(client uint32, latency vtime.Duration) {
 	}
 }
 
-// Regions returns the metrics of each region that has a client, or nil if there is only one.
-func (m *Meter) Regions() (all []Region) {
-	for i, latencies := range m.regions.latencies {
-		region := Region{Name: m.regions.names[i], Answered: len(latencies)}
-		if len(latencies) > 0 {
-			region.Latency = LatencyOf(latencies)
-		}
-		all = append(all, region)
+// addSent counts a request, unless [regionMeter.add] ignores it.
+func (r *regionMeter) addSent(client uint32) {
+	if r.latencies != nil && int(client) <= len(r.ofClient) {
+		r.sent[r.ofClient[client-1]]++
+	}
+}
+
+// Regions returns the metrics of each region that has a client, or nil if there is only one. The
+// function unsent returns the number of a client's requests that were due but never sent.
+func (m *Meter) Regions(unsent func(client uint32) uint32) (all []Region) {
+	r := &m.regions
+	if r.latencies == nil {
+		return nil
+	}
+	for i, times := range r.latencies {
+		all = append(all, Region{r.names[i], len(times), r.sent[i] - len(times), LatencyOf(times)})
+	}
+	for client, i := range r.ofClient {
+		all[i].Omitted += int(unsent(uint32(client + 1)))
 	}
 	return all
 }

@@ -161,6 +161,6 @@ func (a *staleMeter) summary() Stale {
 	if len(a.ages) == 0 {
 		return Stale{}
 	}
-	slices.Sort(a.ages)
-	return Stale{len(a.ages), quantile(a.ages, 500), quantile(a.ages, 1000), a.regressions}
+	ages := LatencyOf(a.ages)
+	return Stale{len(a.ages), ages.P50, ages.Longest, a.regressions}
 }

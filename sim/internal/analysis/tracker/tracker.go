@@ -127,8 +127,7 @@ func (s *Servers) Observe(r *record.Record) {
 	case record.Delivered:
 		s.all[r.Peer].onResponse(r)
 	case record.FaultBegan, record.FaultEnded, record.Healed:
-		if r.Verb == 0 || r.Verb == record.StallDisk ||
-			faultverb.Of(r.Verb).Effect == faultverb.DiskError {
+		if r.Verb == 0 || preventsWrites(r.Verb) {
 			s.diskFaults.Observe(r)
 		}
 		if r.Verb == 0 || r.Verb == record.StallStore {
@@ -152,6 +151,13 @@ func (s *Servers) Observe(r *record.Record) {
 			s.markReturned(raft.SetOf(r.Server))
 		}
 	}
+}
+
+// preventsWrites reports whether the targets of a fault cannot make entries durable. A restore that
+// fails is not such a case: the server works until it restores a snapshot, and then crashes.
+func preventsWrites(v record.Verb) bool {
+	return v == record.StallDisk ||
+		faultverb.Of(v).Effect == faultverb.DiskError && v != faultverb.FailRestore
 }
 
 // markReturned sets the index that the given servers must reach to count as caught up. Entries

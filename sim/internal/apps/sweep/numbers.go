@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"fmt"
 	"math"
 
 	"raftkv/sim/internal/analysis/stats"
@@ -20,6 +21,9 @@ type Numbers struct {
 	// longest period of unavailability; omitted if no client waited
 	Outage    int64  `json:"outage_ns,omitempty"`
 	SentBytes uint64 `json:"sent_bytes"` // bytes sent between servers
+	// number of requests that were due. Older versions omit it, and measure latency from the time
+	// of sending
+	Due int `json:"due,omitempty"`
 }
 
 func numbersOf(r *lab.Result) *Numbers {
@@ -31,7 +35,7 @@ func numbersOf(r *lab.Result) *Numbers {
 	return &Numbers{
 		Answered: r.Numbers.Answered, P50: int64(latency.P50), P99: int64(latency.P99),
 		Longest: int64(latency.Longest), WithoutLeader: int64(without),
-		Outage: int64(r.Unavailable), SentBytes: r.SentBytes,
+		Outage: int64(r.Unavailable), SentBytes: r.SentBytes, Due: r.Numbers.Due,
 	}
 }
 
@@ -39,6 +43,8 @@ func numbersOf(r *lab.Result) *Numbers {
 // Each run is one observation. Metrics that no run recorded are absent.
 type means struct {
 	sums map[string]*stats.Accumulator
+
+	due, omitted int64 // requests in all runs, and those of them that have no latency
 
 	worst struct { // the longest outage in any run
 		duration int64
@@ -68,6 +74,11 @@ func (m *means) add(l *Line) {
 	if n.Outage > m.worst.duration {
 		m.worst.duration, m.worst.seed = n.Outage, l.Seed
 	}
+	if n.Due > 0 {
+		m.due, m.omitted = m.due+int64(n.Due), m.omitted+int64(n.Due-n.Answered)
+		add("due", float64(n.Due))
+		add("omitted", float64(n.Due-n.Answered))
+	}
 	if n.Answered == 0 {
 		return
 	}
@@ -83,8 +94,8 @@ func (t *textWriter) numbers(m *means) {
 	if p50 := m.sums["p50_ns"]; p50 != nil {
 		p99, longest := m.sums["p99_ns"], m.sums["longest_ns"]
 		messages, bytes := m.sums["messages_per_answer"], m.sums["bytes_per_answer"]
-		t.entry("latency", "mean per run: p50 %s, p99 %s, max %s%s", meanDuration(p50),
-			meanDuration(p99), meanDuration(longest), errorMargin(p50, p99, longest))
+		t.entry("latency", "mean per run: p50 %s, p99 %s, max %s%s%s", meanDuration(p50),
+			meanDuration(p99), meanDuration(longest), errorMargin(p50, p99, longest), m.omissions())
 		t.entry("traffic", "%s messages and %s bytes per op%s", meanNumber(messages),
 			meanNumber(bytes), errorMargin(messages, bytes))
 	}
@@ -96,6 +107,17 @@ func (t *textWriter) numbers(m *means) {
 	if without := m.sums["without_leader_ns"]; without != nil {
 		t.entry("no leader", "mean %s per run%s", meanDuration(without), errorMargin(without))
 	}
+}
+
+// omissions returns a clause that says what the latencies omit, or "" if they omit nothing.
+func (m *means) omissions() string {
+	switch {
+	case m.due == 0:
+		return "; measured by an older version, from the time of sending"
+	case m.omitted > 0:
+		return fmt.Sprintf("; omits %d of %d due requests", m.omitted, m.due)
+	}
+	return ""
 }
 
 func meanDuration(s *stats.Accumulator) string {

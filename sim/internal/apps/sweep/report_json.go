@@ -106,8 +106,8 @@ type jsonPart struct {
 	Marks map[string]jsonMark `json:"marks"`
 	// coverage points in expect.sometimes that no run reached; empty while runs are missing
 	Lacking []string `json:"lacking"`
-	// mean over all runs of each duration in the "numbers" object of a line, and of
-	// messages_per_answer and bytes_per_answer
+	// mean over all runs of each duration in the "numbers" object of a line, and of due,
+	// omitted (due requests that did not complete), messages_per_answer, and bytes_per_answer
 	Numbers map[string]jsonMean `json:"numbers"`
 	// coverage points in expect.sometimes that have not been reached but do not fail the sweep,
 	// because runs are missing, the sweep is sharded, or the protocol is not raftkv/raft

@@ -150,13 +150,25 @@ func (r *recordLine) list(l *lineBuilder) {
 	// 16 hexadecimal digits
 	l.field("state", r.State != 0, (*digest)(&r.State))
 	l.field("text", r.Text != "", (*jsonString)(&r.Text)) // a description of a fault, or a reason
+	r.listFault(l)
+	r.listMembership(l)
+	r.listUnhashed(l)
+}
+
+func (r *recordLine) listFault(l *lineBuilder) {
 	// a set of servers, such as "n1 n2 n3": those that are healed, those that a fault affects, or
 	// all those to which the server's links are now blocked
 	l.field("servers", r.Servers != 0, (*servers)(&r.Servers))
 	// the time allowed for a healed cluster to converge, the maximum duration of a fault (omitted
 	// if it has none), or the delay until a lost message is retransmitted
 	l.field("bound_ns", r.Bound != 0, (*integer)(&r.Bound))
-	r.listMembership(l)
+}
+
+func (r *recordLine) listUnhashed(l *lineBuilder) {
+	// for "invoked", how long the request had been due; not part of the hash
+	l.field("waited_ns", r.Waited != 0, (*integer)(&r.Waited))
+	// for "finished", the number of requests that were due but never sent; not part of the hash
+	l.field("unsent", r.Unsent != 0, (*count)(&r.Unsent))
 }
 
 func (r *recordLine) listMembership(l *lineBuilder) {

@@ -14,7 +14,7 @@ type Hash uint64
 // String returns h as 16 hexadecimal digits.
 func (h Hash) String() string { return fmt.Sprintf("%016x", uint64(h)) }
 
-// Add returns h extended by r. Every field of r contributes.
+// Add returns h extended by r. Every field of r contributes, except Waited and Unsent.
 func (h Hash) Add(r *record.Record) Hash { return Extend(h, []record.Record{*r}) }
 
 // Extend returns h extended by each of the records in turn.

@@ -32,8 +32,10 @@ func TestHashCoversEveryField(t *testing.T) {
 		default:
 			f.SetUint(1)
 		}
-		if Hash(0).Add(&changed) == plain {
-			t.Errorf("the hash does not cover %s", field.Name)
+		// Released traces lack the fields for metrics, and must keep their hashes.
+		want := field.Name != "Waited" && field.Name != "Unsent"
+		if covers := Hash(0).Add(&changed) != plain; covers != want {
+			t.Errorf("the hash covers %s: %v, want %v", field.Name, covers, want)
 		}
 	}
 }

@@ -140,6 +140,9 @@ func (t *Reader) parse() error {
 		}
 		return t.errorf("%s", problem)
 	}
+	if r := &t.record; r.Waited < 0 || r.Waited > max(0, r.At.Sub(0)) { // no hash protects it
+		return t.errorf("waited_ns = %d, want 0 to at_ns", r.Waited)
+	}
 	return nil
 }
 

@@ -5,14 +5,15 @@
 // the same machine load, and a crash in either does not crash the comparison. Start reading at
 // [Comparison.Run]. The files are:
 //
-//	version.go  resolving a baseline: a revision, directory, binary, protocol, or file
-//	build.go    building a revision or a directory
-//	process.go  requesting counters from a child process, and serving that request
-//	protocol.go querying a binary's formats, and why it rejects a scenario
-//	traces.go   deriving counters from the traces of binaries that cannot report them
-//	file.go     baseline files
-//	compare.go  finding statistically significant changes
-//	report.go   the text report; json.go has the JSON report
+//	version.go      resolving a baseline: a revision, directory, binary, protocol, or file
+//	build.go        building a revision or a directory
+//	process.go      requesting counters from a child process, and serving that request
+//	protocol.go     querying a binary's formats, and why it rejects a scenario
+//	traces.go       deriving counters from the traces of binaries that cannot report them
+//	file.go         baseline files
+//	definitions.go  counters that two versions define differently
+//	compare.go      finding statistically significant changes
+//	report.go       the text report; json.go has the JSON report
 package against
 
 import (

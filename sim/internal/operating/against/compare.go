@@ -63,6 +63,7 @@ type Part struct {
 	Changes     []Change         // one for each metric that both versions have
 	NewFailures []Run            // runs that fail now but did not in the baseline
 	Unapplied   caveat.Unapplied // faults not fully applied in the current version
+	Redefined   []string         // metrics that the versions define differently
 }
 
 // A Change compares one metric between the two versions.
@@ -94,6 +95,7 @@ func (c *Comparison) Report(limit float64, by []string) *Report {
 	for _, s := range c.compared() {
 		p := Part{Scenario: s}
 		runs := [2][]Run{s.runs(baseline), s.runs(current)}
+		p.Redefined = s.dropRedefined(runs)
 		for i, cur := range runs[current] {
 			if old := runs[baseline][i]; !s.Fails && cur.Failed != "" && old.Failed == "" {
 				p.NewFailures = append(p.NewFailures, cur)

@@ -36,6 +36,8 @@ type File struct {
 	Traces   int            `json:"traces"` // the version of its trace format
 	Seeds    campaign.Seeds `json:"seeds"`  // such as "1-40"
 	Set      []string       `json:"set"`    // overrides, as "key=value"
+	// the version of the counters' definitions; omitted if latency begins when a request is sent
+	Definitions int `json:"definitions,omitempty"`
 	// the names of the counters of each run, in order. Unknown counters are ignored, and missing
 	// counters are not compared
 	Counts    []string         `json:"counts"`
@@ -69,6 +71,8 @@ type Run struct {
 	Failed    string
 	Counts    cost.Counts
 	Unapplied []string // nil if the version does not report them
+
+	definitions int // see [File]
 }
 
 func newFile(seeds campaign.Seeds, traces int, scenarios ...StoredScenario) *File {
@@ -94,6 +98,7 @@ func (c *Comparison) File() *File {
 		kept := StoredScenario{Argument: s.Argument, Text: string(s.Now)}
 		for _, r := range s.runs(side) {
 			kept.add(r)
+			f.Definitions = r.definitions
 		}
 		f.Scenarios = append(f.Scenarios, kept)
 	}
@@ -156,22 +161,22 @@ func parse(data []byte) (*File, error) {
 		return nil, errors.New("the baseline file contains no runs")
 	}
 	for i := range f.Scenarios {
-		if err := f.Scenarios[i].read(f.Counts); err != nil {
+		if err := f.Scenarios[i].read(f.Counts, f.Definitions); err != nil {
 			return nil, err
 		}
 	}
 	return f, nil
 }
 
-// read fills k.runs from k.Lines, whose counters have the given names.
-func (k *StoredScenario) read(names []string) error {
+// read fills k.runs from k.Lines, whose counters have the given names and definitions.
+func (k *StoredScenario) read(names []string, version int) error {
 	k.runs = make(map[uint64]Run)
 	for _, l := range k.Lines {
 		if len(l.Counts) != len(names) {
 			return fmt.Errorf("seed %d of %s has %d metric values; want %d", l.Seed,
 				text.Line(k.Argument), len(l.Counts), len(names))
 		}
-		run := Run{l.Seed, l.Failed, unknownCounts(), l.Unapplied}
+		run := Run{l.Seed, l.Failed, unknownCounts(), l.Unapplied, version}
 		for i, name := range cost.CountNames() {
 			if at := slices.Index(names, name); at >= 0 {
 				run.Counts[i] = max(l.Counts[at], cost.Unknown)

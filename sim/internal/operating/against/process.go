@@ -30,6 +30,9 @@ import (
 // counted. The scenario is on stdin. The response is a [File], or a [rejection] with exit code 2.
 // If the only argument is [describeArgument], the response is a [description]. Future versions must
 // keep supporting this protocol.
+//
+// A third argument is the caller's version of the [definitions]. A caller that omits it would not
+// notice a change, so it gets latencies from the time of sending.
 const Command = "__costs"
 
 // exitRejected is the exit code of sim for an invalid scenario.
@@ -56,7 +59,8 @@ func (v *Version) measure(ctx context.Context, j job) (b batch, err error) {
 
 // query runs [Command] in v's binary and returns the counters that it reports.
 func (v *Version) query(ctx context.Context, j job) (batch, error) {
-	out, _, err := v.execute(ctx, j.text, Command, j.seeds.String(), strconv.Itoa(j.traces))
+	out, _, err := v.execute(ctx, j.text, Command, j.seeds.String(), strconv.Itoa(j.traces),
+		strconv.Itoa(definitions))
 	if err != nil {
 		return batch{}, err
 	}
@@ -89,11 +93,16 @@ func Serve(args []string, from io.Reader, to io.Writer) error {
 		json.NewEncoder(to).Encode(rejectionOf(err)) // the exit code reports the failure anyway
 		return err
 	}
+	isOldCaller := len(args) == 2
 	world := timelimit.Lab{Unread: lab.Unread{Hash: true, Marks: true}}
 	kept, meter, began := StoredScenario{}, new(cost.Meter), sysinfo.CPUTime()
 	for i := range seeds.Count() {
 		meter.Reset()
 		result := world.Run(s, seeds.At(i), func(r *record.Record) {
+			if r.Waited != 0 && isOldCaller {
+				r = new(*r)
+				r.Waited = 0
+			}
 			if r.Kind != record.Blocked || traces >= blockedSince {
 				meter.Observe(r)
 			}
@@ -108,7 +117,11 @@ func Serve(args []string, from io.Reader, to io.Writer) error {
 		kept.add(run)
 	}
 	kept.Processor = sysinfo.CPUTime() - began
-	return newFile(seeds, trace.Version, kept).Write(to)
+	file := newFile(seeds, trace.Version, kept)
+	if !isOldCaller {
+		file.Definitions = definitions
+	}
+	return file.Write(to)
 }
 
 // blockedSince is the first trace format version that records blocked links. Metrics derived from

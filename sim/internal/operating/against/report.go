@@ -204,7 +204,22 @@ func (r *Report) Summary() string {
 	default:
 		all = append(all, "All regressions are within the "+limit+".")
 	}
-	return strings.Join(all, " ")
+	return strings.Join(all, " ") + r.redefinedNote()
+}
+
+// redefinedNote returns sentences that name the metrics that were not compared, or "".
+func (r *Report) redefinedNote() string {
+	var names []string
+	for _, p := range r.Parts {
+		if len(p.Redefined) > len(names) { // each list begins with the shorter ones
+			names = p.Redefined
+		}
+	}
+	if names == nil {
+		return ""
+	}
+	return " Not compared, because the baseline has other definitions of them: " +
+		strings.Join(names, ", ") + ". To compare them, use a newer baseline."
 }
 
 // listChanges describes the changes that satisfy match, grouped by metric. For each metric, it

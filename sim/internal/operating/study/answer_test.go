@@ -27,7 +27,7 @@ func fakeReport(t *testing.T, seeds string, cells ...[2]float64) (r *Report, pag
 	won, _ := MetricNamed(elections)
 	without, _ := MetricNamed(downtime)
 	s.runCell = func(_ *timelimit.Lab, cell int, seed uint64) run {
-		one := run{Status: lab.Pass, Measures: make([]float64, len(allMetrics))}
+		one := run{Status: lab.Pass, Measures: make([]float64, len(allMetrics)), Requests: new(requests)}
 		one.Measures[s.By.index()] = cells[cell][0]*1e6 + float64(seed%7*uint64(cell+1))*1e5
 		one.Measures[won.index()], one.Measures[without.index()] = cells[cell][1], math.NaN()
 		if cells[cell][0] == 0 {
@@ -136,7 +136,7 @@ func TestTheSecondMeasureDecides(t *testing.T) {
 	}
 	without, _ := MetricNamed(downtime)
 	s.runCell = func(_ *timelimit.Lab, cell int, seed uint64) run {
-		one := run{Status: lab.Pass, Measures: make([]float64, len(allMetrics))}
+		one := run{Status: lab.Pass, Measures: make([]float64, len(allMetrics)), Requests: new(requests)}
 		one.Measures[s.By.index()] = []float64{300e6, 101e6, 100e6}[cell] + float64(seed%7)
 		one.Measures[s.Then.index()] = []float64{5, 10, 20}[cell]
 		one.Measures[without.index()] = one.Measures[s.By.index()]

@@ -28,30 +28,36 @@ type Row struct {
 	unmeasured  bool             // some runs have no value for the primary metric
 	unapplied   caveat.Unapplied
 	untested    bool // see markUntested
+	omitsMore   bool // see onlyLooksBest
 }
 
 // eligible reports whether the cell can be recommended. One failed run disqualifies it, because
 // that run shows that the failure can happen.
 func (r *Row) eligible() bool {
-	return r.Scenario != nil && r.failed == 0 && !r.unmeasured && !r.untested
+	return r.Scenario != nil && r.failed == 0 && !r.unmeasured && !r.untested && !r.omitsMore
 }
 
 // Report returns the results of the runs so far.
 func (s *Study) Report() *Report {
 	r := &Report{Study: s, best: -1, choice: -1}
-	by := s.By.index()
 	for i := range s.Cells {
 		r.Rows = append(r.Rows, s.row(i))
 	}
 	r.markUntested()
-	for i, row := range r.Rows {
-		if row.eligible() && (r.best < 0 ||
-			s.By.worse(r.Rows[r.best].Estimates[by].Mean, row.Estimates[by].Mean)) {
-			r.best = i
-		}
+	for r.findBest(); r.onlyLooksBest(); r.findBest() {
+		r.Rows[r.best].omitsMore = true
 	}
 	r.choose()
 	return r
+}
+
+func (r *Report) findBest() {
+	r.best = -1
+	for i := range r.Rows {
+		if r.Rows[i].eligible() && (r.best < 0 || r.By.worse(r.mean(r.best), r.mean(i))) {
+			r.best = i
+		}
+	}
 }
 
 // markUntested marks each cell in which most runs skipped some of their faults, because such a cell
@@ -180,7 +186,8 @@ const tolerance = 0.1
 // isAsGood reports whether a cell is eligible and, with 95% confidence, within tolerance of the
 // best.
 func (r *Report) isAsGood(cell int) bool {
-	return r.Rows[cell].eligible() && r.loss(cell, r.best, r.By).High() <= r.threshold()
+	return r.Rows[cell].eligible() && r.loss(cell, r.best, r.By).High() <= r.threshold() &&
+		!r.leadsByOmission(cell, r.best, r.By, r.threshold())
 }
 
 // threshold returns tolerance in the unit of the primary metric.
@@ -230,8 +237,11 @@ func (r *Report) choose() {
 	then := r.tieBreaker()
 	mean := func(cell int) float64 { return r.Rows[cell].Estimates[then.index()].Mean }
 	for i := range r.Rows {
-		if r.isAsGood(i) && then.worse(mean(r.choice), mean(i)) &&
-			r.loss(r.best, i, then).Low() > 0 {
+		if !r.isAsGood(i) {
+			continue
+		}
+		isBetter := then.worse(mean(r.choice), mean(i)) && r.loss(r.best, i, then).Low() > 0
+		if isBetter && !r.leadsByOmission(i, r.choice, then, 0) {
 			r.choice = i
 		}
 	}

@@ -30,6 +30,8 @@ type jsonReport struct {
 	// the summary in English: the recommended setting and how the others compare
 	Answer   string        `json:"answer"`
 	Settings []jsonSetting `json:"settings"` // one for each combination of values
+	// the sentences of answer that say why a figure may mislead; omitted if there are none
+	Warnings []string `json:"warnings,omitempty"`
 	// what the result depends on; present only for an imported scenario or for maintenance plans
 	Assumptions []caveat.Assumption `json:"assumptions,omitempty"`
 	Sources     string              `json:"sources"` // as in the header of the results file
@@ -49,6 +51,8 @@ type jsonSetting struct {
 	// the runs in which a fault was not fully applied; omitted if there are none
 	Unapplied *caveat.Unapplied `json:"unapplied,omitempty"`
 	Best      bool              `json:"best"` // true for the setting with the best mean
+	// true if the setting is excluded because its lower latency omits more requests; else omitted
+	OmitsMore bool `json:"omits_more,omitempty"`
 	// how much worse the primary metric is than for the best setting. These intervals hold
 	// simultaneously with 95% confidence; null if the setting cannot be recommended
 	Worse *jsonRange `json:"worse"`
@@ -90,7 +94,7 @@ func (r *Report) JSON() []byte {
 	j := jsonReport{
 		Format: ReportFormat, Version: ReportVersion, Status: r.Status(), Sources: r.Sources,
 		Scenario: r.Name, By: r.By.column(), Seeds: r.Ran(), Shard: r.Shard.String(),
-		Missing: missing, Answer: r.Summary(), Assumptions: r.assumptions(),
+		Missing: missing, Answer: r.Summary(), Assumptions: r.assumptions(), Warnings: r.warnings(),
 	}
 	if r.Status() == Answered {
 		j.Take = &r.choice
@@ -106,7 +110,7 @@ func (r *Report) jsonSetting(cell int) jsonSetting {
 	j := jsonSetting{
 		Set: map[string]string{}, Impossible: row.Invalid, Ran: row.ran, Failed: row.failed,
 		Best: cell == r.best, Measures: map[string]*jsonRange{},
-		Unapplied: row.unapplied.OrNil(),
+		Unapplied: row.unapplied.OrNil(), OmitsMore: row.omitsMore,
 	}
 	for _, a := range assignments(r.Axes, row.Values) {
 		j.Set[a.Key] = a.Value

@@ -46,12 +46,16 @@ var allMetrics = []Metric{
 			}
 			return float64(r.Unavailable)
 		}},
-	{"p99", "p99", "p99 latency", "99th percentile latency of completed requests",
+	{"p99", "p99", "p99 latency",
+		"mean of each run's p99 latency; omits requests that did not complete",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 { return ifCompleted(r, float64(r.Numbers.Latency.P99)) }},
-	{"p50", "p50", "p50 latency", "median latency of completed requests", nanoseconds, false, false,
+	{"p50", "p50", "p50 latency",
+		"mean of each run's median latency; omits requests that did not complete",
+		nanoseconds, false, false,
 		func(r *lab.Result) float64 { return ifCompleted(r, float64(r.Numbers.Latency.P50)) }},
-	{"longest", "max", "max latency", "highest latency of a completed request",
+	{"longest", "max", "max latency",
+		"mean of each run's highest latency; omits requests that did not complete",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 { return ifCompleted(r, float64(r.Numbers.Latency.Longest)) }},
 	{"leaderless", "no leader", "time with no leader",
@@ -78,16 +82,16 @@ var allMetrics = []Metric{
 		func(r *lab.Result) float64 {
 			return 100 * (1 - float64(r.Elections)/float64(r.Numbers.Stood))
 		}},
-	{"answered", "done", "completion rate", "percentage of requests that completed",
+	{"answered", "done", "completion rate", "percentage of due requests that completed",
 		percent, true, false,
 		func(r *lab.Result) float64 {
-			return 100 * float64(r.Ops.Answered()) / float64(r.Ops.Total)
+			return 100 * float64(r.Numbers.Answered) / float64(r.Numbers.Due)
 		}},
 	{"throughput", "ops/s", "throughput",
-		"completed requests per second, from the first request to the last response",
+		"completed requests per second while load was offered, excluding healing",
 		plain, true, false,
 		func(r *lab.Result) float64 {
-			return ifCompleted(r, 1e9*float64(r.Numbers.Answered)/float64(r.Numbers.Span))
+			return ifCompleted(r, 1e9*float64(r.Numbers.Served)/float64(max(r.Numbers.Window, 1)))
 		}},
 	{"messages", "messages/op", "number of messages per op",
 		"messages between servers per completed request", plain, false, false,

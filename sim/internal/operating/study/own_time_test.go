@@ -32,7 +32,7 @@ func TestOwnTimeHidesTheBest(t *testing.T) {
 		s.By, _ = MetricNamed(DefaultMetric)
 		without, _ := MetricNamed(downtime)
 		s.runCell = func(_ *timelimit.Lab, cell int, _ uint64) run {
-			one := run{Status: lab.Pass, Measures: make([]float64, len(allMetrics))}
+			one := run{Status: lab.Pass, Measures: make([]float64, len(allMetrics)), Requests: new(requests)}
 			one.Measures[s.By.index()], one.Measures[without.index()] = test.cells[cell][0]*1e6, test.cells[cell][1]*1e6
 			if test.cells[cell][0] == 0 {
 				one.Status, one.Failure = lab.Violated, "agreement: they differ"

@@ -18,10 +18,12 @@ type page struct {
 	Title, Scenario, Question string
 	Answer                    []string // most important sentence first
 	Picture                   template.HTML
-	Table, All                *pageTable // main metrics and all metrics; nil if there are no runs
-	Terms                     []legendEntry
-	Flaws                     []problem
-	Seeds, Again              string
+	Curves                    template.HTML // empty unless the study varies the load
+
+	Table, All   *pageTable // main metrics and all metrics; nil if there are no runs
+	Terms        []legendEntry
+	Flaws        []problem
+	Seeds, Again string
 }
 
 type pageTable struct {
@@ -65,6 +67,9 @@ func (r *Report) WriteHTML(w io.Writer, o TextOptions) error {
 	}
 	if r.Done() > 0 {
 		p.Picture = template.HTML(r.chart().SVG())
+		if c := r.curves(); c != nil {
+			p.Curves = template.HTML(c.SVG())
+		}
 		p.Table, p.All = r.pageTable(r.columns(), withIntervals), r.pageTable(all, len(all))
 	}
 	t, err := template.New("page").Parse(pageTemplate)

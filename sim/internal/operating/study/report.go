@@ -237,6 +237,8 @@ func (r *Report) verdict(cell int) string {
 		return "rejected"
 	case row.untested:
 		return "not applied"
+	case row.omitsMore:
+		return "omits more"
 	case row.unmeasured:
 		return "not measured"
 	case cell == r.best && len(r.mayBeBest()) == 1:
@@ -325,6 +327,9 @@ func (r *Report) scaleOf(m *Metric) scale {
 // text formats e with as many digits as its confidence interval justifies.
 func (s scale) text(e stats.Estimate, interval bool) string {
 	mean, half := e.Mean/s.unit, e.HalfWidth/s.unit
+	if s.name == "%" && !interval && mean < 100 {
+		mean = min(mean, 99.9) // 100 means all
+	}
 	switch {
 	case math.IsNaN(mean):
 		return "none"

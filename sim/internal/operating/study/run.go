@@ -131,7 +131,7 @@ func (s *Study) simulate(world *timelimit.Lab, cell int, seed uint64) run {
 	result := world.Run(s.Cells[cell].Scenario, seed, nil)
 	out := run{
 		Status: result.Status, Trace: result.Hash.String(), Measures: make(values, len(allMetrics)),
-		Unapplied: result.Unapplied,
+		Unapplied: result.Unapplied, Requests: requestsOf(&result),
 	}
 	for i := range allMetrics {
 		if out.Measures[i] = allMetrics[i].value(&result); math.IsInf(out.Measures[i], 0) {

@@ -14,6 +14,7 @@
 //	plan.go     the format of results files
 //	run.go      running seeds until the target precision is reached
 //	compare.go  choosing the best setting
+//	omitted.go  comparing latencies that omit requests
 //	summary.go  the summary
 //	report.go   the text report; json.go, csv.go, and page.go have the other formats
 package study

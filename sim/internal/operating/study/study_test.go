@@ -33,7 +33,7 @@ func synthetic(t testing.TB, seeds string, cells int, draw func(cell int, common
 		for i := range values {
 			values[i] = draw(cell, common, own)
 		}
-		return run{Status: lab.Pass, Measures: values}
+		return run{Status: lab.Pass, Measures: values, Requests: &requests{Due: 100, Answered: 100}}
 	}
 	return s
 }

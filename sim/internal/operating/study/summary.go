@@ -30,10 +30,8 @@ func (r *Report) missingNote() string {
 
 // sentences returns the sentences of the summary, most important first.
 func (r *Report) sentences() []string {
-	if note := r.unappliedNote(); note != "" {
-		return append(r.findings(), note)
-	}
-	return r.findings()
+	all := slices.Concat(r.findings(), []string{r.omissionNote(), r.unappliedNote()}, r.warnings())
+	return slices.DeleteFunc(all, func(s string) bool { return s == "" })
 }
 
 // unappliedNote returns a note about faults that the runs did not apply, or "" if they applied all
@@ -84,10 +82,9 @@ func (r *Report) findings() []string {
 			r.setting(r.best), then.noun, r.value(r.best, then),
 			r.value(r.choice, then)))
 	}
-	sentences = append(sentences, r.betterButRejected(), r.closeAlternatives(),
+	return append(sentences, r.betterButRejected(), r.closeAlternatives(),
 		r.nearestAlternatives(), r.tradeOffs(), r.clientDelayNote(), r.failureBound(),
 		r.timeoutWarning())
-	return slices.DeleteFunc(sentences, func(s string) bool { return s == "" })
 }
 
 // betterButRejected explains why settings were rejected despite having a better mean than the
@@ -263,7 +260,7 @@ func (r *Report) nearestAlternatives() string {
 		name := r.withKey(r.valueOf(n.axis, n.value))
 		if r.Rows[n.cell].eligible() {
 			parts = append(parts, name+" is "+r.formatLoss(n.cell, r.best))
-		} else if !r.Rows[n.cell].untested {
+		} else if !r.Rows[n.cell].untested && !r.Rows[n.cell].omitsMore {
 			parts = append(parts, name+" was rejected")
 		}
 	}

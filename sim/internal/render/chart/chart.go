@@ -44,6 +44,7 @@ type Chart struct {
 func (c *Chart) Observe(r *record.Record) {
 	c.end = r.At
 	c.servers.state.FromLogFiles = c.Origin != nil
+	c.requests.load.Observe(r)
 	switch r.Kind {
 	case record.Invoked, record.Returned:
 		if r.Action != record.OpenSession {

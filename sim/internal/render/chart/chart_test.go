@@ -25,7 +25,8 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// draw runs a scenario with seed 42 and returns its charts by name and the client history.
+// draw runs a scenario with seed 42 and returns its charts by name and the client history. In that
+// history, each request begins when it was due.
 func draw(t *testing.T, name, text string) (map[string]chart.Picture, []record.Operation) {
 	t.Helper()
 	s, err := scenario.Parse(name, []byte(text))
@@ -37,7 +38,9 @@ func draw(t *testing.T, name, text string) (map[string]chart.Picture, []record.O
 	l := lab.Lab{Blind: true, Unread: lab.Unread{Hash: true, Marks: true}}
 	l.Run(s, 42, func(r *record.Record) {
 		c.Observe(r)
-		history.Observe(r)
+		due := *r
+		due.At = r.At.Add(-r.Waited)
+		history.Observe(&due)
 	})
 	return named(t, &c), history.Operations()
 }
@@ -110,6 +113,16 @@ func TestNumbersAreThoseOfTheClients(t *testing.T) {
 		expectEachRequest(t, rows(t, pictures["latency"]), history)
 		expectShares(t, rows(t, pictures["distribution"]), history)
 		expectRates(t, rows(t, pictures["throughput"]), history)
+	}
+}
+
+func TestLateRequestKeepsItsTimeOfSending(t *testing.T) {
+	pictures, _ := draw(t, "late", `num_nodes = 3
+		fault = [{at = "1s", do = "crash", nodes = ["n1", "n2"], for = "10s"}]
+		workload.script = [{at = "2s", client = "c1", get = "x"}]`)
+	row := rows(t, pictures["latency"])[0]
+	if digits(t, row["due_s"]) != 2e6 || digits(t, row["invoked_s"]) < 11e6 || digits(t, row["took_ms"]) < 9e6 {
+		t.Errorf("got %v, want a request that is due at 2s and sent after 11s", row)
 	}
 }
 

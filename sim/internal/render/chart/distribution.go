@@ -32,7 +32,7 @@ func drawDistribution(o *requestStats) Picture {
 // incompleteLegend returns a legend item that counts the requests that did not complete and are
 // therefore not plotted.
 func (o *requestStats) incompleteLegend() (parts []legendItem) {
-	if n := o.count[refused] + o.count[unknown]; n > 0 {
+	if n := o.count[refused] + o.count[unknown] + o.load.Unsent; n > 0 {
 		parts = append(parts, legendItem{text: fmt.Sprintf("%d did not complete", n)})
 	}
 	return parts

@@ -13,10 +13,10 @@ const (
 	pictureHeight coord = 3040
 )
 
-// drawLatency plots request latency by start time. It draws each request or, if there are too many,
+// drawLatency plots request latency by due time. It draws each request or, if there are too many,
 // the median, 99th percentile, and maximum of each time bucket.
 func drawLatency(t *timeline, o *requestStats) Picture {
-	const name, title = "latency", "Request latency by start time"
+	const name, title = "latency", "Request latency by due time"
 	d := newDrawing(name, title, o.describe(), pictureHeight)
 	t.background(d, frameBottom)
 	if shortest, longest, found := o.bounds(); found {
@@ -31,8 +31,16 @@ func drawLatency(t *timeline, o *requestStats) Picture {
 		d.emptyNotice("no request was sent")
 	}
 	d.xAxis(t.scale(), timeTicks(nil, 0, t.end), frameBottom)
-	d.heading(title, append(o.legend(), t.legend()...))
+	d.heading(title+o.unsentSuffix(), append(o.legend(), t.legend()...))
 	return d.picture(name, title, o.latencyCSV())
+}
+
+// unsentSuffix counts the requests that the chart cannot show, for its title.
+func (o *requestStats) unsentSuffix() string {
+	if o.load.Unsent == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (omits %d never sent)", o.load.Unsent)
 }
 
 // emptyNotice draws a notice that explains why the chart is empty.
@@ -44,6 +52,9 @@ func (d *drawing) emptyNotice(why string) {
 func (o *requestStats) describe() string {
 	text := fmt.Sprintf("Requests: %d completed, %d rejected, %d without a response.",
 		o.count[answered], o.count[refused], o.count[unknown])
+	if o.load.Unsent > 0 {
+		text += fmt.Sprintf(" Due but never sent: %d.", o.load.Unsent)
+	}
 	if o.count[answered] > 0 {
 		text += fmt.Sprintf(" Latency: p50 %s, p99 %s.",
 			formatDuration(o.latency.percentile(500)), formatDuration(o.latency.percentile(990)))
@@ -103,7 +114,7 @@ func (o *requestStats) drawEach(d *drawing, t *timeline, s scale) {
 	var paths [outcomeCount]strings.Builder
 	for i := range o.list {
 		r := &o.list[i]
-		paths[r.outcome].WriteString(moveTo(t.at(r.invoked), s.atLog(r.took)))
+		paths[r.outcome].WriteString(moveTo(t.at(r.due), s.atLog(r.took)))
 		paths[r.outcome].WriteString(marks[r.outcome].data)
 	}
 	for f := range paths {
@@ -159,10 +170,10 @@ func (l *polyline) to(x, y coord) {
 }
 
 var latencyColumns = []string{
-	// the start time of the request; in an aggregated row, the start of the interval
+	// the time at which the request was sent; in an aggregated row, the start of the interval
 	"invoked_s",
-	// the latency, or the time waited if the request was outstanding at the end of the run; in an
-	// aggregated row, the median
+	// the latency from due_s, or the time waited if the request was outstanding at the end of the
+	// run; in an aggregated row, the median
 	"took_ms",
 	// "answered" (completed), "refused" (rejected), or "unknown" (no response in time)
 	"outcome",
@@ -174,6 +185,7 @@ var latencyColumns = []string{
 	"requests", // the number of requests in the row
 	"p99_ms",   // the 99th percentile latency of those requests
 	"max_ms",   // the maximum latency of those requests
+	"due_s",    // the time at which the request was due; empty in aggregated rows
 }
 
 // latencyCSV returns a row for each request or, if there are too many requests, a row for each time
@@ -183,13 +195,13 @@ func (o *requestStats) latencyCSV() string {
 	for i := range o.list {
 		r := &o.list[i]
 		at, took := seconds(r.invoked), milliseconds(r.took)
-		fmt.Fprintf(b, "%s,%s,%s,c%d,%d,%s,1,%s,%s\n",
-			at, took, outcomeNames[r.outcome], r.client, r.number, at, took, took)
+		fmt.Fprintf(b, "%s,%s,%s,c%d,%d,%s,1,%s,%s,%s\n",
+			at, took, outcomeNames[r.outcome], r.client, r.number, at, took, took, seconds(r.due))
 	}
-	for _, m := range o.buckets {
+	for _, m := range o.bucketsBySending {
 		for f, took := range m.took {
 			if len(took) > 0 {
-				fmt.Fprintf(b, "%s,%s,%s,,,%s,%d,%s,%s\n", seconds(m.from),
+				fmt.Fprintf(b, "%s,%s,%s,,,%s,%d,%s,%s,\n", seconds(m.from),
 					milliseconds(took.percentile(500)), outcomeNames[f], seconds(m.to), len(took),
 					milliseconds(took.percentile(990)), milliseconds(took.percentile(1000)))
 			}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -43,41 +44,46 @@ func outcomeOf(o record.Outcome) outcome {
 // A request is a client request with its latency and outcome.
 type request struct {
 	client, number uint32
-	invoked        vtime.Time
-	took           vtime.Duration
+	due, invoked   vtime.Time
+	took           vtime.Duration // from due
 	outcome        outcome
 }
 
 // requests collects the requests of a run.
 type requests struct {
-	open     map[uint64]vtime.Time // start times of outstanding requests, by client and number
+	open     map[uint64]request // outstanding requests, by client and number
 	returned []request
+	load     metrics.Load
 }
 
 func (r *requests) observe(rec *record.Record) {
 	if r.open == nil {
-		r.open = make(map[uint64]vtime.Time)
+		r.open = make(map[uint64]request)
 	}
 	name := uint64(rec.Client)<<32 | uint64(rec.Operation)
+	req := r.open[name]
+	req.client, req.number = rec.Client, rec.Operation
 	if rec.Kind == record.Invoked {
-		r.open[name] = rec.At
+		req.due, req.invoked = metrics.DueAt(rec), rec.At
+		r.open[name] = req
 		return
 	}
-	invoked := r.open[name]
 	delete(r.open, name)
-	r.returned = append(r.returned, request{
-		client: rec.Client, number: rec.Operation, invoked: invoked, took: rec.At.Sub(invoked),
-		outcome: outcomeOf(rec.Outcome),
-	})
+	req.took, req.outcome = rec.At.Sub(req.due), outcomeOf(rec.Outcome)
+	r.returned = append(r.returned, req)
 }
 
 // requestStats summarizes the requests up to some time for plotting.
 type requestStats struct {
 	returned []request // requests that returned, in order of return
-	list     []request // all requests, including outstanding ones, in order of start
-	buckets  []bucket  // replaces list if there are too many requests to draw individually
+	list     []request // all requests, including outstanding ones, in order of sending
 	latency  durations // latencies of all completed requests
 	count    [outcomeCount]int
+	load     metrics.Load
+
+	// If there are too many requests to draw individually, these replace list. They group the
+	// requests by the time at which they were due, and by the time of sending.
+	buckets, bucketsBySending []bucket
 }
 
 // requestsMax is the maximum number of requests drawn individually, and bucketsMax is the maximum
@@ -108,10 +114,11 @@ func (l durations) percentile(perMille int) vtime.Duration {
 // through summarizes all requests as if the run ended at now. An outstanding request has an unknown
 // outcome, and its latency is the time it has waited so far.
 func (r *requests) through(now vtime.Time) *requestStats {
-	o := &requestStats{returned: r.returned, list: slices.Clone(r.returned)}
+	o := &requestStats{returned: r.returned, list: slices.Clone(r.returned), load: r.load}
 	for _, name := range slices.Sorted(maps.Keys(r.open)) {
-		at := r.open[name]
-		o.list = append(o.list, request{uint32(name >> 32), uint32(name), at, now.Sub(at), unknown})
+		req := r.open[name]
+		req.took, req.outcome = now.Sub(req.due), unknown
+		o.list = append(o.list, req)
 	}
 	slices.SortStableFunc(o.list, func(a, b request) int {
 		return cmp.Compare(a.invoked, b.invoked)
@@ -125,30 +132,32 @@ func (r *requests) through(now vtime.Time) *requestStats {
 	}
 	slices.Sort(o.latency)
 	if len(r.returned) > requestsMax {
-		o.aggregate(now)
+		o.buckets = o.aggregate(now, func(r request) vtime.Time { return r.due })
+		o.bucketsBySending = o.aggregate(now, func(r request) vtime.Time { return r.invoked })
+		o.list = nil
 	}
 	return o
 }
 
-// aggregate replaces the list of requests with buckets of equal width. The width is 1 or 5 times a
-// power of ten.
-func (o *requestStats) aggregate(end vtime.Time) {
+// aggregate groups the requests by their start, into buckets of equal width. The width is 1 or 5
+// times a power of ten.
+func (o *requestStats) aggregate(end vtime.Time, start func(request) vtime.Time) (all []bucket) {
 	last, width := o.list[len(o.list)-1].invoked, vtime.Microsecond
 	for by := 5; last >= bucketsMax*vtime.Time(width); by = 10 / by {
 		width *= vtime.Duration(by)
 	}
 	for _, req := range o.list {
-		for len(o.buckets) <= int(req.invoked/vtime.Time(width)) {
-			from := vtime.Time(len(o.buckets)) * vtime.Time(width)
-			o.buckets = append(o.buckets, bucket{from: from, to: min(from.Add(width), end)})
+		i := int(start(req) / vtime.Time(width))
+		for len(all) <= i {
+			from := vtime.Time(len(all)) * vtime.Time(width)
+			all = append(all, bucket{from: from, to: min(from.Add(width), end)})
 		}
-		took := &o.buckets[len(o.buckets)-1].took[req.outcome]
-		*took = append(*took, req.took)
+		all[i].took[req.outcome] = append(all[i].took[req.outcome], req.took)
 	}
-	for i := range o.buckets {
-		for _, took := range o.buckets[i].took {
+	for i := range all {
+		for _, took := range all[i].took {
 			slices.Sort(took)
 		}
 	}
-	o.list = nil
+	return all
 }

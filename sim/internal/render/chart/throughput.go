@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 )
@@ -34,7 +35,7 @@ func ratesOf(o *requestStats, end vtime.Time) *rates {
 	}
 	for i := range o.returned {
 		req := &o.returned[i]
-		step := int(req.invoked.Add(req.took) / vtime.Time(width))
+		step := int(req.due.Add(req.took) / vtime.Time(width))
 		r.intervals[min(step, len(r.intervals)-1)][req.outcome]++
 	}
 	return r
@@ -89,10 +90,10 @@ func drawThroughput(t *timeline, o *requestStats) Picture {
 }
 
 func (o *requestStats) describeThroughput(end vtime.Time) string {
-	rate := text.MulDiv(uint64(o.count[answered]), 1000*uint64(vtime.Second), uint64(end))
-	return fmt.Sprintf("%d requests completed in %s (%s ops/s); %d were rejected, and %d had no "+
-		"response.", o.count[answered], formatDuration(end.Sub(0)),
-		text.Decimal(int64(rate), 1000, 1, true), o.count[refused], o.count[unknown])
+	served, window := o.load.Served, o.load.Window(end)
+	return fmt.Sprintf("%d requests completed in %s of load (%s ops/s); %d were rejected, and %d "+
+		"had no response.", served, formatDuration(window),
+		text.Short(metrics.Throughput(served, window), 1000), o.count[refused], o.count[unknown])
 }
 
 // titleSuffix formats the interval width for the title. It returns "" if there are fewer than two

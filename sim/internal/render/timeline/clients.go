@@ -4,6 +4,7 @@ import (
 	"math"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
@@ -18,7 +19,7 @@ type trackedRequest struct {
 	attempts  uint64
 	opens     bool // the request opens a session
 	text      string
-	at        vtime.Time
+	at        vtime.Time    // when the request was due
 	server    raft.ServerID // the server that accepted the request and has yet to respond
 	entry     raft.LogState // the request's log entry, if any
 	missed    bool          // the request never arrived
@@ -102,10 +103,13 @@ func (s *Printer) onInvoked(r *record.Record) {
 	remember(s.commands, r.Digest, what)
 	if int64(r.Client) < int64(len(s.clients)) {
 		s.clients[r.Client] = addRequest(s.clients[r.Client],
-			trackedRequest{operation: r.Operation, attempts: 1, text: what, at: r.At,
+			trackedRequest{operation: r.Operation, attempts: 1, text: what, at: metrics.DueAt(r),
 				opens: r.Action == record.OpenSession})
 	}
 	line := s.sprintf("sends %s to %v", what, r.Server)
+	if r.Waited > 0 {
+		line += ", " + formatDuration(r.Waited) + " after it was due"
+	}
 	if r.Success {
 		line += "; it exceeds the store's size limits"
 	}

@@ -157,7 +157,8 @@ func TestDiffFindsAnyAlteration(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		records := rapid.SliceOfN(rapid.SampledFrom(real), 1, 40).Draw(r, "records")
 		at := rapid.IntRange(1, len(records)).Draw(r, "at")
-		field := rapid.IntRange(0, reflect.TypeFor[record.Record]().NumField()-1).Draw(r, "field")
+		const unhashed = 2 // Waited and Unsent, which the traces of older versions lack
+		field := rapid.IntRange(0, reflect.TypeFor[record.Record]().NumField()-1-unhashed).Draw(r, "field")
 		other := slices.Clone(records)
 		fill(&other[at-1], field)
 		one, two := playing(records), playing(other)

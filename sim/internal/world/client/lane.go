@@ -23,6 +23,9 @@ type Lane struct {
 	Leaderless bool   // the lane is waiting for a leader to be elected
 	InFlight   uint32 // copies of the open request that have not reached their server yet
 
+	isAssigned bool // a request is due, and the lane has yet to begin it
+	wait       Wait // of that request
+
 	session  raft.Index // 0 if none is open
 	sequence uint64     // the sequence number of the last request in the session
 

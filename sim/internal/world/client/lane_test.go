@@ -332,7 +332,7 @@ func TestRequestsThatComeByThemselves(t *testing.T) {
 	for number := uint32(0); ; number++ {
 		gap, ok := l.Gap(0)
 		if !ok {
-			if number != 500 || l.Queued() != 499 {
+			if number != 500 || l.Queued() != 500-c.LanesMax || l.Unsent(0) != 500 {
 				t.Errorf("%d came, %d are in line", number, l.Queued())
 			}
 			break
@@ -341,10 +341,7 @@ func TestRequestsThatComeByThemselves(t *testing.T) {
 			t.Fatalf("a gap of %d", gap)
 		}
 		sum += gap
-		l.Arrive()
-		if number == 0 {
-			l.Take()
-		}
+		l.Arrive(vtime.Time(sum))
 	}
 	if mean := sum / 500; mean < 145 || mean > 155 {
 		t.Errorf("the mean gap is %d, want 150", mean)

@@ -16,6 +16,9 @@ func (s *Server) FailRestores(fail bool) { s.failsRestores = fail }
 // [Server.FailRestores].
 func (s *Server) HasFailedRestore() bool { return s.restoreFailed }
 
+// HasMetFailRestore reports whether [Server.FailRestores] has affected any restore of this run.
+func (s *Server) HasMetFailRestore() bool { return s.metFailRestore }
+
 // loadStore passes an encoded store to the store, or a random prefix of it while restores fail.
 func (s *Server) loadStore(data string) error {
 	if !s.failsRestores || data == "" {
@@ -23,7 +26,7 @@ func (s *Server) loadStore(data string) error {
 	}
 	draw := s.timers.stream.Draw(s.boots+uint64(len(data)), random.RestoredBytes)
 	err := s.store.Restore(data[:random.Below(draw, uint64(len(data)))])
-	s.prefixRejected = err != nil
+	s.prefixRejected, s.metFailRestore = err != nil, true
 	return err
 }
 

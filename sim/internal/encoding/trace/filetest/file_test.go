@@ -111,7 +111,7 @@ func TestALineOfEveryField(t *testing.T) {
 		`"ending":"nothing is left to do",` +
 		`"action":"put","verb":"crash","key":"<k>","value":"<k>","number":1,` +
 		`"digest":"0000000000000001","state":"0000000000000001","text":"<k>","servers":"n1 n3","bound_ns":2,` +
-		`"voters":"n1 n3"}
+		`"voters":"n1 n3","waited_ns":2,"unsent":1}
 `
 	if !strings.HasPrefix(got, want) {
 		t.Errorf("got %s\nwant %s", got, want)
@@ -154,7 +154,7 @@ func fill(r *record.Record, field int) {
 func TestFilesCoverEveryField(t *testing.T) {
 	fields := reflect.TypeFor[record.Record]()
 	for i := range fields.NumField() {
-		r := record.Record{Kind: record.Started}
+		r := record.Record{Kind: record.Started, At: 3}
 		fill(&r, i)
 		got, err := read(written(t, []record.Record{r}, 0, 0))
 		if err != nil {

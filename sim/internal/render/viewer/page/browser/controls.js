@@ -166,9 +166,10 @@ function describe(run, { message, request, fault, timer, tooltip }) {
   }
   const answer = request.answer ? ` (${request.answer})` : "";
   const effect = request.wrong ? "not linearizable" : run.presenter.effectOf(request);
-  const { length } = request.attempts.all;
+  const { length } = request.attempts.all, late = lateness(request.record);
   return `${request.who} ${request.words}: ${run.outcomes[request.outcome]}${answer} ` +
-    `after ${roundedDuration(request.to - request.from)}${length > 1 ? ` and ${length} attempts` : ""}; ${effect}`;
+    `after ${roundedDuration(request.to - request.from)}${length > 1 ? ` and ${length} attempts` : ""}` +
+    `${late && "; sent " + late}; ${effect}`;
 }
 
 function listenToOverview(page) {

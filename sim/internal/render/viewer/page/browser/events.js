@@ -157,7 +157,7 @@ const recordForms = {
   written: (p, r, { words }) => ["wrote to disk", p.term, p.vote,
     r.count > 1 ? `${words.Entries} ${r.index}-${r.index + r.count - 1}` : p.entry],
   persisted: p => ["synced its disk", p.through],
-  invoked: p => ["was sent", p.request, p.command],
+  invoked: (p, r) => ["was sent", p.request, p.command, lateness(r)],
   retried: (p, r) => ["was sent", p.request, `attempt ${r.number}`],
   proposed: p => ["proposed", `${p.request} as ${p.entry}`, p.command],
   taken_to_read: p => ["started a read", "for " + p.request, p.command],
@@ -190,6 +190,9 @@ const recordForms = {
   printed: () => [origin ? "" : "printed"],
   finished: (p, r) => [!r.server ? origin ? "" : "run ended:" : r.text ? "" : "has no further log lines"],
 };
+
+// lateness says how long the request of an "invoked" record had waited. It returns "" if it had not.
+function lateness(r) { return r.waited_ns ? roundedDuration(time({ at_ns: r.waited_ns })) + " after it was due" : ""; }
 
 // sentence describes a record as {who, kind, what}: the server or link, the verb, and the details.
 function sentence(run, record) {

@@ -1,0 +1,169 @@
+package lab
+
+import (
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/scenario"
+)
+
+// figureCase loads a scenario of testdata/figures, or a built-in one if name has no extension.
+func figureCase(t *testing.T, name string, set ...string) scenario.Resolved {
+	t.Helper()
+	if strings.HasSuffix(name, ".toml") {
+		name = "../../../testdata/figures/" + name
+	}
+	var all []scenario.Assignment
+	for _, text := range set {
+		a, err := scenario.ParseAssignment(text, "-set")
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, a)
+	}
+	s, err := scenario.Find(name, all...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func runFigure(t *testing.T, name string, set ...string) *Result {
+	t.Helper()
+	return new(new(Lab).Run(figureCase(t, name, set...).Scenario, 1, nil))
+}
+
+func expectNear(t *testing.T, what string, got, want, relativeError float64) {
+	t.Helper()
+	if !(math.Abs(got-want) <= relativeError*want) {
+		t.Errorf("%s is %.5g, want %.5g ± %g%%", what, got, want, 100*relativeError)
+	}
+}
+
+func inSeconds(d vtime.Duration) float64 { return float64(d) / 1e9 }
+
+func throughputOf(r *Result) float64 { return float64(r.opsPerSecond()) / 1000 }
+
+func TestThroughputCoversTheLoad(t *testing.T) {
+	expectNear(t, "the throughput of a full link", throughputOf(runFigure(t, "drain.toml")), 98, 0.02)
+	r := runFigure(t, "queue.toml", "workload.arrivals.rate=400", "duration=4s")
+	expectNear(t, "the throughput of an overloaded server", throughputOf(r), 200, 0.005)
+	for _, settle := range []string{"settle=auto", "settle=off"} {
+		r = runFigure(t, "dies.toml", settle)
+		expectNear(t, "the throughput with a final outage", throughputOf(r), float64(r.Numbers.Answered)/10, 0.005)
+		expectNear(t, "Span", inSeconds(r.Numbers.Span), 2, 0.02)
+	}
+}
+
+func TestLatencyBeginsWhenDue(t *testing.T) {
+	one, many := runFigure(t, "queue.toml", "workload.lanes_max=1"), runFigure(t, "queue.toml")
+	expectNear(t, "p99 with one lane", inSeconds(one.Numbers.Latency.P99), inSeconds(many.Numbers.Latency.P99), 0.01)
+	for _, c := range []struct {
+		name   string
+		p99    float64 // the outage that the first request meets, in seconds
+		status Status
+	}{
+		{"session.toml", 5, Pass}, {"outage.toml", 5, Pass}, {"held-request.toml", 9, Unmet},
+		{"outage-p99.toml", 3, Unmet}, {"give-up.toml", 8, Pass},
+	} {
+		r := runFigure(t, c.name)
+		expectNear(t, "p99 of "+c.name, inSeconds(r.Numbers.Latency.P99), c.p99, 0.1)
+		if r.Status != c.status {
+			t.Errorf("%s: got %v, want %v", c.name, r.Status, c.status)
+		}
+	}
+}
+
+func TestLatencyExcludesStartup(t *testing.T) {
+	for _, load := range []string{"workload.retry=off", "workload.retry=50ms", "workload.arrivals.rate=50"} {
+		r := runFigure(t, "cold-start", "raft.election_timeout=3s..4s", "expect={}", "workload.route=leader", load)
+		if n := r.Numbers; n.Leaderless[0] < 3*vtime.Second || n.Answered == 0 || n.Latency.Longest > 100*ms {
+			t.Errorf("%s: %+v", load, n)
+		}
+	}
+}
+
+func TestOmittedRequestsInJSON(t *testing.T) {
+	var got struct {
+		Numbers struct {
+			Due     int
+			Omitted omissions
+		}
+	}
+	r := runFigure(t, "dies.toml")
+	if err := json.Unmarshal(r.JSON(0), &got); err != nil {
+		t.Fatal(err)
+	}
+	// Each of the four clients loses a request in the crash, and then waits for a leader.
+	n, o := got.Numbers, got.Numbers.Omitted
+	if n.Due != r.Ops.Answered()+8 || o.Unfinished != 4 || o.Unknown+o.Refused != 4 {
+		t.Errorf("got %+v for %+v", n, r.Ops)
+	}
+}
+
+func TestOnlyTheClusterIsUnavailable(t *testing.T) {
+	for _, name := range []string{"paused-client.toml", "give-up.toml", "idle-restore.toml"} {
+		r := runFigure(t, name)
+		if r.Status != Pass || r.Unavailable > 100*ms || len(r.Numbers.Leaderless) != 1 || r.stoppage.QuorumLost {
+			t.Errorf("%s: %v, unavailable for %v, %+v", name, r.Status, r.Unavailable, r.Numbers)
+		}
+	}
+	r := runFigure(t, "held-request.toml", `fault=[{at="1s", do="crash", nodes=["n1","n2"], for="10s"},
+		{at="1s", do="pause", node="c2", for="20s"}]`, "num_clients=2")
+	expectNear(t, "an outage while another client is paused", inSeconds(r.Unavailable), 9, 0.1)
+}
+
+func TestHintsOnTheLoad(t *testing.T) {
+	var l Lab // a restore that has failed in one run must not count in the next
+	for _, c := range []struct {
+		name string
+		set  []string
+		key  string // in the only hint; "" for no hint
+	}{
+		{"overload.toml", nil, "lanes_max"},
+		{"overload.toml", []string{"workload.lanes_max=1000"}, ""},
+		{"outage.toml", []string{"workload.lanes_max=20", "workload.keys.count=1000"}, ""},
+		{"rate.toml", nil, "requests_per_client"},
+		{"rate.toml", []string{"duration=60s"}, "requests_per_client"},
+		{"rate.toml", []string{"duration=1s", "workload.requests_per_client=1000000"}, ""},
+		{"held-request.toml", nil, "script[0]"},
+		{"give-up.toml", nil, "script[0]"},
+		{"give-up.toml", []string{"fault=[]"}, ""},
+		{"first-read-in-minority.toml", nil, "script[2]"},
+		{"idle-restore.toml", []string{"raft.snapshot_every=5", `fault=[
+			{at="1s", do="fail_restore", node="n2", for="3s"},
+			{at="2s", do="crash", node="n2", for="100ms"}]`}, ""},
+		{"idle-restore.toml", nil, "n1 n2"},
+	} {
+		hints := l.Run(figureCase(t, c.name, c.set...).Scenario, 1, nil).Hints
+		isOther := func(h Hint) bool { return !strings.Contains(h.Says, c.key) }
+		if len(hints) != min(len(c.key), 1) || slices.ContainsFunc(hints, isOther) {
+			t.Errorf("%s %q: got %q, want %q", c.name, c.set, hints, c.key)
+		}
+	}
+}
+
+func TestSlowCPUWithGroupCommitWarns(t *testing.T) {
+	set := []string{"storage.fsync_blocks=true", "storage.group_commit=true"}
+	for name, want := range map[string]int{"size.toml": 0, "queue.toml": 1, "capacity": 1} {
+		if got := toml.WarningsOf(figureCase(t, name, set...)); len(got) != want {
+			t.Errorf("%s: got %v, want %d warnings", name, got, want)
+		}
+	}
+}
+
+func TestWordingOfFigures(t *testing.T) {
+	for _, name := range []string{"dies", "drain", "differs", "held-request", "idle-restore", "overload", "rate"} {
+		r, b := runFigure(t, name+".toml"), verdictWriter{width: 100}
+		r.writeFailure(&b)
+		r.writeRequests(&b)
+		r.writeMetrics(&b)
+		golden.Printf(t, "%s:\n%s", name, b.String())
+	}
+}

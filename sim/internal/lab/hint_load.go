@@ -1,0 +1,190 @@
+package lab
+
+import (
+	"fmt"
+	"slices"
+
+	"raftkv/sim/internal/analysis/metrics"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// This file has the hints for a load that was not what its scenario appears to describe.
+
+// idleClusterHint returns a hint that lists the faults that were due after all requests had
+// finished, and suggests a longer workload. It returns nil if there are no such faults or the
+// scenario has no requests.
+func (l *Lab) idleClusterHint(s *scenario.Scenario, r *Result) *Hint {
+	if r.Ops.Total == 0 {
+		return nil
+	}
+	var faults []string
+	var last, until vtime.Time
+	for _, i := range l.load.idle {
+		f := l.world.Faults().Fault(int(i.number) - 1)
+		faults = append(faults, fmt.Sprintf("#%d %s, at %v",
+			i.number, vocabulary.FaultText(f.String()), formatDuration(i.at.Sub(0))))
+		last, until = i.at, max(until, i.at.Add(f.For))
+	}
+	if due := l.missedNemesis(s, r); due != vtime.Never {
+		faults = append(faults,
+			fmt.Sprintf("the first random fault, at %v", formatDuration(due.Sub(0))))
+		last, until = max(last, due), max(until, due, busyUntil(s))
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	message := fmt.Sprintf("All requests had finished by %s, so these faults hit an idle cluster: "+
+		"%s. To keep requests running during the faults, add",
+		formatDuration(l.load.end.Sub(0)), joinFirstFew(faults))
+	return &Hint{Says: message, Add: moreRequests(s, last, until)}
+}
+
+// missedNemesis returns the time at which the first nemesis fault was due, if all requests had
+// finished before then. Otherwise it returns [vtime.Never].
+func (l *Lab) missedNemesis(s *scenario.Scenario, r *Result) vtime.Time {
+	due := l.world.NemesisFirstDraw()
+	if !r.Struck.Idle || l.load.remaining > 0 || due <= l.load.end ||
+		due >= vtime.Time(s.Cluster.Duration) {
+		return vtime.Never
+	}
+	return due
+}
+
+// busyUntil returns how long the workload must last to overlap with the nemesis's faults. The
+// result is the nemesis's stop time, if set. Otherwise it is the time by which the nemesis has
+// probably injected two faults.
+func busyUntil(s *scenario.Scenario) vtime.Time {
+	p := s.Cluster.Nemesis
+	until := p.Stop
+	if until == 0 {
+		interval := vtime.Duration(p.Every.Usual())
+		until = p.Start.Add(interval).Add(interval)
+	}
+	return min(until, vtime.Time(s.Cluster.Duration))
+}
+
+// maxRequests is the highest value of workload.requests_per_client.
+const maxRequests = 1_000_000
+
+// moreRequests returns TOML lines that keep the clients busy up to the time until. For a scripted
+// workload, the lines instead add one request at the time last, which is when the last fault
+// occurs.
+func moreRequests(s *scenario.Scenario, last, until vtime.Time) string {
+	const minPause = 100 * vtime.Millisecond
+	c := &s.Cluster.Client
+	switch length := until.Sub(0); {
+	case len(c.Script) > 0:
+		return fmt.Sprintf("[[workload.script]]\nat = %q\nclient = \"c1\"\nget = %q",
+			last.Sub(0), c.Script[0].Key)
+	case c.Arrivals.Rate > 0:
+		const perThousandSeconds = 1000
+		seconds := uint64(length/vtime.Second) + 1
+		each := seconds * c.Arrivals.Rate / perThousandSeconds / uint64(s.Cluster.Clients)
+		// Add 50% plus 10, because random arrivals may be faster than the mean rate.
+		return fmt.Sprintf("[workload]\nrequests_per_client = %d", min(each+each/2+10, maxRequests))
+	default:
+		pause := max(minPause, length/1000/minPause*minPause)
+		return fmt.Sprintf("[workload]\nthink_time = %q\nrequests_per_client = %d",
+			pause, length/pause+1)
+	}
+}
+
+// shortLoadHint returns a hint if the clients ran out of random requests well before the duration
+// that the scenario sets, or too soon to reach its rate. Otherwise it returns nil.
+func (l *Lab) shortLoadHint(s *scenario.Scenario, r *Result) *Hint {
+	c := &s.Cluster.Client
+	if len(c.Script) > 0 || r.Numbers.Answered == 0 || l.load.remaining > 0 {
+		return nil
+	}
+	cause := fmt.Sprintf("workload.requests_per_client = %d", c.Requests)
+	if end := l.load.end.Sub(0); end < shortestLoad(&s.Cluster) {
+		h := &Hint{Says: fmt.Sprintf("%s ended the load at %s, although duration is %s.", cause,
+			formatDuration(end), formatDuration(s.Cluster.Duration))}
+		// min_answered_ratio would also count the requests that are never due.
+		if c.Requests < maxRequests && s.Expect.MinAnsweredRatio <= scenario.SomeAnswered {
+			h.Says += " To keep it running, add"
+			h.Add = fmt.Sprintf("[workload]\nrequests_per_client = %d", maxRequests)
+		}
+		return h
+	}
+	// Each client stops when it has sent its share, so the rate falls toward the end of the load.
+	offered := metrics.Throughput(r.Numbers.Due, l.load.lastDue.Sub(l.load.firstDue))
+	hasPauses := c.BurstPause != 0 || l.load.hasClientFaults
+	if hasPauses || offered == 0 || uint64(offered) >= c.Arrivals.Rate/4*3 {
+		return nil
+	}
+	return &Hint{Says: fmt.Sprintf("Requests arrived at %s per second instead of %s, because %s "+
+		"is too few to sustain that rate. Raise it, and end the load with duration.",
+		formatShort(decimal(offered)), formatShort(decimal(c.Arrivals.Rate)), cause)}
+}
+
+// shortestLoad returns the time before which the end of the load is probably unintended. It is 0
+// for the default duration, which late faults extend. A closed loop takes an unknown time under
+// faults, so a scenario may leave it more room.
+func shortestLoad(c *world.Config) vtime.Duration {
+	const defaultDuration = vtime.Minute
+	isDefault := c.Duration == defaultDuration
+	for i := range c.Faults {
+		isDefault = isDefault || c.Faults[i].At.Sub(0) >= defaultDuration
+	}
+	switch {
+	case isDefault || c.UntilLeader:
+		return 0
+	case c.Client.Arrivals.Rate > 0 || c.Nemesis == nil && len(c.Faults) == 0:
+		return c.Duration / 10 * 9
+	case c.Nemesis == nil:
+		return c.Duration / 2
+	}
+	return c.Duration / 10
+}
+
+// lanesHint returns a hint if lanes_max has delayed enough requests to affect the p99, or nil.
+func (l *Lab) lanesHint(s *scenario.Scenario, r *Result) *Hint {
+	delayed := world.DelaysOf(l.world).ForLane
+	if delayed <= r.Numbers.Due/100 {
+		return nil
+	}
+	return &Hint{Says: fmt.Sprintf("workload.lanes_max = %d delayed %d of %s, because their "+
+		"client already had that many outstanding. Latency includes the wait. To send requests "+
+		"as they arrive, raise lanes_max or num_clients.",
+		s.Cluster.Client.LanesMax, delayed, text.Count(r.Numbers.Due, "request"))}
+}
+
+// lateScriptHint returns a hint that lists the scripted requests that were sent late, or nil.
+func (l *Lab) lateScriptHint(s *scenario.Scenario) *Hint {
+	var late []string
+	for _, request := range world.DelaysOf(l.world).Scripted {
+		if l.isRoutine(request, s.Cluster.Client.Timeout) {
+			continue
+		}
+		cause := "a session"
+		switch {
+		case request.ForClient:
+			cause = "its client, which was busy or stopped"
+		case request.ForLeader:
+			cause = "a leader"
+		}
+		late = append(late, fmt.Sprintf("workload.script[%d], due at %s, waited %s for %s",
+			request.Index, formatTime(request.Due), formatDuration(request.Sent.Sub(request.Due)),
+			cause))
+	}
+	if len(late) == 0 {
+		return nil
+	}
+	return &Hint{Says: "The script was not sent on time: " + joinFirstFew(late) +
+		". A request's timeout and give_up start only when it is sent."}
+}
+
+// isRoutine reports whether a request has waited only for startup or for a session, and neither a
+// timeout nor a fault has prolonged that. Nearly every script with retries has such a request.
+func (l *Lab) isRoutine(r world.LateRequest, timeout vtime.Duration) bool {
+	isStartup := r.Due <= world.DelaysOf(l.world).StartupEnd
+	intervenes := func(fault record.Record) bool { return r.Due < fault.At && fault.At <= r.Sent }
+	return (isStartup || !r.ForClient && !r.ForLeader) && r.Sent.Sub(r.Due) < timeout &&
+		!slices.ContainsFunc(l.faults, intervenes)
+}

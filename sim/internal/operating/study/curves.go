@@ -1,0 +1,93 @@
+package study
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"raftkv/sim/internal/render/chart"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/vtime"
+)
+
+// loadAxis returns the index of the axis that varies the load, or -1. A rate takes precedence,
+// because the clients of an open loop share it.
+func (r *Report) loadAxis() int {
+	for _, key := range []string{"workload.arrivals.rate", "workload.arrivals", "num_clients"} {
+		varies := func(a Axis) bool { return a.Key == key && len(a.Values) > 1 }
+		if i := slices.IndexFunc(r.Axes, varies); i >= 0 {
+			return i
+		}
+	}
+	return -1
+}
+
+// curves returns the chart of latency against throughput, or nil if the study does not vary the
+// load or has measured nothing. It shows the latency that the study compares by, or the median.
+func (r *Report) curves() *chart.Curves {
+	load := r.loadAxis()
+	if load < 0 {
+		return nil
+	}
+	median, _ := MetricNamed("p50")
+	candidates := []*Metric{r.By, r.Then, median}
+	latency := candidates[slices.IndexFunc(candidates, (*Metric).isLatency)]
+	c := &chart.Curves{
+		Title: latency.noun + " against throughput",
+		About: "a point for each " + text.Line(shortKey(r.Axes[load])),
+	}
+	for cell := range r.Rows {
+		if valueIndex(r.Axes, cell, load) > 0 {
+			continue
+		}
+		if curve := r.curve(cell, load, latency); curve.Points != nil {
+			c.Curves = append(c.Curves, curve)
+		}
+	}
+	if c.Curves == nil {
+		return nil
+	}
+	return c
+}
+
+// curve returns the measured cells that differ from first only on the axis load, by rising load.
+func (r *Report) curve(first, load int, latency *Metric) (c chart.Curve) {
+	var others []string
+	for k := range r.Axes {
+		if k != load {
+			others = append(others, r.valueOf(k, valueIndex(r.Axes, first, k)))
+		}
+	}
+	c.Name = text.Line(joinValues(others))
+	throughput, _ := MetricNamed("throughput")
+	done, _ := MetricNamed("answered")
+	for _, cell := range r.byLoad(first, load) {
+		row := &r.Rows[cell]
+		mean := func(m *Metric) float64 { return row.Estimates[m.index()].Mean }
+		if row.ran == 0 || math.IsNaN(mean(throughput)) {
+			continue
+		}
+		c.Points = append(c.Points, chart.CurvePoint{
+			Throughput: int64(math.Round(1000 * mean(throughput))),
+			Latency:    vtime.Duration(math.Round(mean(latency))),
+			IsFlawed:   mean(done) < 100 || row.failed > 0,
+			About: fmt.Sprintf("%s: %s ops/s, %s %s, %s done; %s",
+				text.Line(r.withKey(r.label(cell))), r.value(cell, throughput), latency.head,
+				r.value(cell, latency), r.value(cell, done), r.verdict(cell)),
+		})
+	}
+	return c
+}
+
+// byLoad returns the cells along the axis load that begin with first, sorted by their quantities.
+func (r *Report) byLoad(first, load int) (cells []int) {
+	for v := range r.Axes[load].Values {
+		cells = append(cells, first+v*stride(r.Axes, load))
+	}
+	slices.SortStableFunc(cells, func(a, b int) int {
+		_, x := parseQuantities(r.Rows[a].Values[load])
+		_, y := parseQuantities(r.Rows[b].Values[load])
+		return slices.Compare(x, y)
+	})
+	return cells
+}

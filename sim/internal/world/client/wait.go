@@ -1,0 +1,48 @@
+package client
+
+import "raftkv/sim/internal/vtime"
+
+// A Wait describes the time before a request was sent. It does not affect the run.
+type Wait struct {
+	// Due is the time of a request in the script, the arrival of an open-loop request, or the end
+	// of the think time before any other request.
+	Due       vtime.Time
+	ForLeader bool // the client had no server to send the request to
+
+	IsScripted bool
+	Index      int  // in the script
+	ForClient  bool // the client of a scripted request was busy or stopped at the time Due
+}
+
+func (w *Wait) setScripted(index int, at vtime.Time) {
+	w.IsScripted, w.Index, w.ForClient, w.Due = true, index, at < w.Due, at
+}
+
+// Assign notes that the lane's next request is due at the given time, unless it is due already.
+func (l *Lane) Assign(due vtime.Time) {
+	if !l.isAssigned {
+		l.isAssigned, l.wait = true, Wait{Due: due}
+	}
+}
+
+// AwaitLeader makes the lane wait for a leader to be elected.
+func (l *Lane) AwaitLeader() { l.Leaderless, l.wait.ForLeader = true, true }
+
+// Unsent returns the number of requests that are due but have not begun. Scripted requests after
+// the time until do not count.
+func (c *Client) Unsent(until vtime.Time) (count uint32) {
+	if c.scripted() != nil {
+		for _, s := range c.config.Script[c.next:] {
+			if s.Client == c.number && s.At <= until {
+				count++
+			}
+		}
+		return count
+	}
+	for i := range c.Lanes {
+		if c.Lanes[i].isAssigned {
+			count++
+		}
+	}
+	return count + c.Queued()
+}
