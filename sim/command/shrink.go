@@ -16,6 +16,7 @@ import (
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/render/text"
@@ -212,9 +213,10 @@ func (o *caseOptions) search(
 	status := shrinkProgress{progressLine: newProgressLine(sh)}
 	defer sh.paint("")
 	options := shrink.Options{
-		Events:   o.shrinkLimit(s),
-		Continue: func() bool { status.runDone(); return stop.active() },
-		Progress: status.foundSmaller,
+		Events:    o.shrinkLimit(s),
+		Continue:  func() bool { status.runDone(); return stop.active() },
+		Progress:  status.foundSmaller,
+		Generator: o.generatorOf(s),
 	}
 	if o.quiet {
 		options.Continue, options.Progress = stop.active, nil
@@ -222,8 +224,14 @@ func (o *caseOptions) search(
 	from = o.scenario + " with seed "
 	small, fails := shrink.Shrink(s, *s.Seed, options)
 	if fails {
-		return small, from + strconv.FormatUint(*s.Seed, 10), nil
+		from += strconv.FormatUint(*s.Seed, 10)
+		if note := small.OtherSeedNote(); note != "" {
+			sh.paint("")
+			sh.tell("sim: the original run is %s. %s", from, note)
+		}
+		return small, from, nil
 	}
+	options.Generator = nil
 	result := new(timelimit.Lab).Run(s, *s.Seed, nil)
 	if mayHideFailure(s, saved, &result) {
 		near, err := o.similarFailure(s, saved, &result)
@@ -245,6 +253,24 @@ func (o *caseOptions) search(
 		}
 	}
 	return small, from, o.cannotShrink(&result)
+}
+
+// generatorOf returns the scenario that has generated the run s of raftkv/raft, or nil. A saved run
+// records only its name, so the result must be confirmed.
+func (o *caseOptions) generatorOf(s *scenario.Scenario) *scenario.Scenario {
+	if s.Cluster.Server.Protocol != "" {
+		return nil
+	}
+	hash := func(of *scenario.Scenario) trace.Hash {
+		return new(lab.Lab).Convict(of, *s.Seed, s.Cluster.MaxEvents).Hash
+	}
+	for _, name := range []string{o.scenario, s.Name} {
+		g, err := load(name, o.allSet)
+		if err == nil && g.Generates() && hash(g.Scenario) == hash(s) {
+			return g.Scenario
+		}
+	}
+	return nil
 }
 
 // mayHideFailure reports whether the run of s should have a failure that its result r lacks.

@@ -29,7 +29,8 @@ var messageFields = []toml.Field[network.Exception]{
 	toml.Key("since", "", "the time at which counting starts; by default, the start of the run",
 		toml.Optional(instant), func(e *network.Exception) *vtime.Time { return &e.Since }),
 	toml.Required(toml.Key("do", "",
-		"what to do with the message", enum([]option[network.ExceptionKind]{
+		"what to do with the message. The copy of a client's message arrives only in a session",
+		enum([]option[network.ExceptionKind]{
 			{"drop", network.Drop}, {"delay", network.Delay}, {"copy", network.Copy},
 		}...), func(e *network.Exception) *network.ExceptionKind { return &e.Do })),
 	toml.Key("by", "",
@@ -128,5 +129,26 @@ func checkMessage(r *toml.Reader, n *toml.Node, e *network.Exception) {
 	if request != nil && stateOf(r).claims != nil {
 		r.Errorf(request.At, "a rule cannot name a request to a whole server, whose clients may "+
 			"substitute another operation; remove this key")
+	}
+}
+
+// warnOfLostCopies warns of the duplicates that clients without sessions never meet. A rate of
+// duplicates still applies between servers, so it gets a warning only if sessions are turned off.
+func warnOfLostCopies(r *toml.Reader, root *toml.Node, s *Scenario) {
+	c := &s.Cluster
+	if c.Client.UsesSessions() || s.generate {
+		return
+	}
+	const why = "the network duplicates the messages of a client only in a session"
+	for i, e := range c.Network.Exceptions {
+		n := root.Child("message").Children[i].Child("do")
+		if e.Do == network.Copy && e.From.Client+e.To.Client != 0 && isChosen(r, root, n) {
+			r.Warnf(n.At, "copy has no effect (%s)", why)
+		}
+	}
+	duplicates := c.Network.Duplicate != 0 || c.Ranges.Duplicate.Max != 0
+	if n := nodeAt(root, "network.duplicate"); duplicates && c.Client.NoSessions &&
+		isChosen(r, root, n) {
+		r.Warnf(n.At, "network.duplicate affects only the messages between servers (%s)", why)
 	}
 }

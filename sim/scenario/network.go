@@ -25,7 +25,7 @@ var networkFields = []toml.Field[Scenario]{
 		WithAliases("drop", "drop_rate", "loss_rate", "packet_loss"),
 	ranged("duplicate", "0.0",
 		"the probability that a message is delivered twice. Client messages are duplicated only "+
-			"if workload.retry is set", ratio,
+			"in sessions, which need workload.retry and workload.sessions", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Network.Duplicate },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Duplicate }).
 		WithAliases("copies", "duplication", "dup"),

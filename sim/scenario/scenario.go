@@ -248,6 +248,7 @@ func Read(in Input) (Resolved, error) {
 	}
 	warnOfUnusedExpectations(&r, root, s)
 	warnOfSlowGroupCommit(&r, root, s)
+	warnOfLostCopies(&r, root, s)
 	if problem := s.exceededLimit(); problem != "" {
 		return fail("%s", problem)
 	}

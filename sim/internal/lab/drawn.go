@@ -30,3 +30,8 @@ func (l *Lab) Waited(w world.Waits) world.Waits {
 	}
 	return w
 }
+
+// UsedSeed reports whether a random draw may have affected l's last run, which was of s.
+func UsedSeed(l *Lab, s *scenario.Scenario) bool {
+	return s.Generates() || s.Cluster.Draws() || world.UsesSeed(l.world)
+}

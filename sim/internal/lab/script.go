@@ -62,8 +62,21 @@ func (r *Result) checkScript(s *scenario.Scenario, h scriptHistories) {
 		}
 		got.Action, got.Key, got.Value = request.Action, request.Key, request.Value
 		got.Expected = request.OldValue
+		if v := request.ExpectValue; v != nil && got.Read != record.ValueOf(*v) {
+			got.Read = unabbreviated(got.Read, s)
+		}
 		r.checkRequest(i, &got, request.ExpectOutcome, request.ExpectValue)
 	}
+}
+
+// unabbreviated returns the long value of the script for which a record has read, or else read.
+func unabbreviated(read string, s *scenario.Scenario) string {
+	for _, request := range s.Cluster.Client.Script {
+		if len(read) <= record.WholeMax && record.ValueOf(request.Value) == read {
+			return request.Value
+		}
+	}
+	return read
 }
 
 // checkRequest compares got, the request at index i of the script, with the outcome and the value
@@ -82,7 +95,11 @@ func (r *Result) checkRequest(i int, got *record.Operation, want record.Outcome,
 	label := fmt.Sprintf("workload.script[%d]", i)
 	summary := fmt.Sprintf("%s's %s (%s) %s", record.ClientName(got.Client),
 		vocabulary.Request(got.Action, got.Key, got.Value, got.Expected), label, wanted)
-	r.addUnmet(label+"."+key, summary, outcomeClause(got))
+	actual := outcomeClause(got)
+	if value != nil {
+		actual += vocabulary.Mismatch(got.Read, *value, quotedMax)
+	}
+	r.addUnmet(label+"."+key, summary, actual)
 }
 
 // outcomeClause says what became of a request.
@@ -98,11 +115,13 @@ func outcomeClause(o *record.Operation) string {
 	return fmt.Sprintf("its outcome was %q at %v", vocabulary.Outcome(o.Outcome), o.ReturnedAt)
 }
 
+// quotedMax is the length to which quoteValue shortens a value.
+const quotedMax = 80
+
 // quoteValue formats a value of the store, and shortens it if it is long.
 func quoteValue(value string) string {
-	const lengthMax = 80
-	if len(value) > lengthMax {
-		return fmt.Sprintf("a value that starts with %+.*q", lengthMax, value)
+	if len(value) > quotedMax {
+		return fmt.Sprintf("a value that starts with %+.*q", quotedMax, value)
 	}
 	return fmt.Sprintf("the value %+q", value)
 }

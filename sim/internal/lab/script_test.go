@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/encoding/toml"
+
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
@@ -90,5 +92,31 @@ func TestStoreRulesRepeatsAPut(t *testing.T) {
 	}
 	if repeated == 0 {
 		t.Error("no run retries a request that has taken effect")
+	}
+}
+
+func TestLongValuesShowWhereTheyDiffer(t *testing.T) {
+	for _, size := range []int{90, 1000, 100_000} {
+		value := strings.Repeat("a", size-1)
+		r := new(Lab).Run(parse(t, "long", fmt.Sprintf(`workload.script = [
+			{at = "1s", client = "c1", write = "x", value = "%sb"},
+			{at = "2s", client = "c1", get = "x", expect_value = "%[1]scc"}]`, value)), 1, nil)
+		if len(r.Unmet) != 1 {
+			t.Fatalf("%d bytes: got %q, want one unmet expectation", size, r.Unmet)
+		}
+		_, difference, _ := strings.Cut(r.Unmet[0], "; ")
+		golden.Printf(t, "%s", difference)
+	}
+}
+
+func TestDuplicatesWithoutSessionsWarn(t *testing.T) {
+	const rule = `message=[{link = {from = "c1", to = "n1"}, nth = 1, do = "copy"}]`
+	for _, duplicates := range []string{rule, "network.duplicate=0.1"} {
+		for sessions, want := range map[string]int{"true": 0, "false": 1} {
+			s := figureCase(t, "default", duplicates, "workload.retry=50ms", "workload.sessions="+sessions)
+			if got := toml.WarningsOf(s); len(got) != want {
+				t.Errorf("%s, sessions = %s: got %v, want %d warnings", duplicates, sessions, got, want)
+			}
+		}
 	}
 }

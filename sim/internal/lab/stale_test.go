@@ -90,3 +90,15 @@ workload.script = [
 		}
 	}
 }
+
+// TestStaleReadsMaySearchForAHealedServer has a seed with which a client keeps choosing the silent servers.
+func TestStaleReadsMaySearchForAHealedServer(t *testing.T) {
+	s := parse(t, "stale", `duration = "2s"
+		heal = ["n1", "n2", "n3"]
+		fault = [{at = "1s", do = "power_loss", nodes = ["n4", "n5"]}]
+		raft.reads = "stale"
+		workload = {retry = "50ms", timeout = "10s", think_time = "100ms", requests_per_client = 20}`)
+	if r := new(Lab).Run(s, 82, nil); r.Status != Pass || r.Simulated < 50*vtime.Second {
+		t.Errorf("got %v after %v, want a pass after at least five timeouts", r.Status, r.Simulated)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/server"
 )
 
 // AutoSettle is a value for [Config.Settle] that selects the limit from [Config.SettleBound].
@@ -26,7 +27,7 @@ const (
 	settleElections = 40
 	settleAttempts  = 4
 	// searchAttempts is the number of extra attempts for clients that discover the leader
-	// themselves, because servers that have not healed may not respond.
+	// themselves or read from any server, because servers that have not healed may not respond.
 	searchAttempts = 16
 	// entriesPerAttempt is the maximum number of log entries that one attempt creates. The network
 	// may duplicate the requests of clients that use sessions.
@@ -83,7 +84,7 @@ func (c *Config) uncappedBound() vtime.Duration {
 // requests for the given time.
 func (c *Config) recoveryTime(loaded vtime.Duration) vtime.Duration {
 	attempts := uint64(settleAttempts)
-	if client.Discovers(c.Client.Route) {
+	if client.Discovers(c.Client.Route) || c.Server.Reads == server.ReadStale {
 		attempts += searchAttempts
 	}
 	requests := cappedProduct(attempts, c.attemptInterval())

@@ -19,7 +19,8 @@ import (
 //     after all earlier responses.
 //
 // These conditions are checked incrementally during the run. For a key that the log does not
-// explain, the checker falls back to a full search.
+// explain, the checker falls back to a full search. Other checks imply some of the conditions, but
+// a scenario can disable those, so nothing here may rely on them.
 
 // A keyHistory summarizes the requests and responses for one key.
 type keyHistory struct {
@@ -146,7 +147,7 @@ func (c *linearizabilityChecker) checkKeyAnswer(req *request, r *record.Record, 
 func (c *linearizabilityChecker) explains(
 	req *request, r *record.Record,
 ) (at raft.Index, explained bool) {
-	if isRead(&req.Operation) {
+	if isRead(&req.Operation) && !operation.Of(req.Action).IsChange() {
 		at = req.Position.Index
 		if req.stale { // a lagging server is right if the key has not changed in the meantime
 			at = max(at, req.answeredBefore)
@@ -156,7 +157,8 @@ func (c *linearizabilityChecker) explains(
 		return at, known && ok && at >= req.answeredBefore
 	}
 	expected := c.expected(r)
-	if expected.outcome != req.Outcome || expected.value != req.Read || req.executedAt == 0 {
+	isOwn := req.executedAt != 0 && r.Digest == req.digest
+	if !isOwn || expected.outcome != req.Outcome || expected.value != req.Read {
 		return 0, false
 	}
 	return req.executedAt, req.repeatable || req.executedAt == req.Position.Index
@@ -165,12 +167,19 @@ func (c *linearizabilityChecker) explains(
 // isRead reports whether o was served directly from a state machine, without a log entry.
 func isRead(o *record.Operation) bool { return o.Position.Index != 0 && o.Position.Term == 0 }
 
-// checkEffect checks a committed change to a key. The log order is not a valid linearization for
-// the key if the change comes from a request that is unknown, was already executed, or was reported
-// as rejected.
-func (c *linearizabilityChecker) checkEffect(cmd *command, expected reply, req *request) {
-	changes := expected.outcome == record.OK && operation.Of(cmd.action).IsChange()
-	if changes && (req.Invoked == 0 || req.executedAt != 0 || req.rejectedWith != 0) {
+// checkEffect checks a committed command with the given digest, which a server has attributed to
+// req. The log order is not a valid linearization for the key if a change comes from a request that
+// is unknown, is another one, or was reported as rejected. Nor may a change be executed twice: even
+// if it fails the second time, its client may see that failure.
+func (c *linearizabilityChecker) checkEffect(
+	cmd *command, digest uint64, expected reply, req *request,
+) {
+	isOwn := req.Invoked != 0 && req.digest == digest
+	if !isOwn && req.isForKey() {
+		c.keys.markUnexplained(req.key)
+	}
+	isUnwanted := expected.outcome == record.OK && (!isOwn || req.Outcome.NotDone())
+	if operation.Of(cmd.action).IsChange() && (isUnwanted || req.executedAt != 0) {
 		c.keys.markUnexplained(c.keys.indexOf(cmd.key))
 	}
 }

@@ -144,9 +144,9 @@ func (c *readChecker) checkStale(r *record.Record, req *request) {
 	_, outcome := keymodel.Execute(held, record.Get, "", "")
 	if known && (outcome != r.Outcome || held.Value != r.Value) {
 		c.fail(StateMachineSafety,
-			"%v serves %s from its state machine at %v and returns %v, but the log implies %v",
+			"%v serves %s from its state machine at %v and returns %v, but the log implies %v%s",
 			r.Server, c.name(idOf(r)), r.Index, readResultOf(r).reply,
-			reply{outcome: outcome, value: held.Value})
+			reply{outcome: outcome, value: held.Value}, mismatch(r.Value, held.Value))
 	}
 }
 

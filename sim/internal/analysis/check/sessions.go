@@ -54,21 +54,19 @@ func (c *sessionChecker) applyToModel(
 		return reply{}, versionedCell{}
 	}
 	if expected, previous = c.model.apply(index, &cmd); expected.effect {
-		c.noteExecuted(index, e.term, &cmd, expected)
+		c.noteExecuted(index, e, &cmd, expected)
 	}
 	return expected, previous
 }
 
-// noteExecuted records that the model executed cmd at the given index and term.
-func (c *sessionChecker) noteExecuted(
-	index raft.Index, term raft.Term, cmd *command, expected reply,
-) {
+// noteExecuted records that the model executed cmd for the entry e at the given index.
+func (c *sessionChecker) noteExecuted(index raft.Index, e *entry, cmd *command, expected reply) {
 	by := cmd.request
 	if cmd.session == 0 {
-		by = c.proposers.take(raft.LogState{Index: index, Term: term})
+		by = c.proposers.take(raft.LogState{Index: index, Term: e.term})
 	}
 	req := c.requests.find(by)
-	c.linearizability.checkEffect(cmd, expected, req)
+	c.linearizability.checkEffect(cmd, e.digest, expected, req)
 	if cmd.session == 0 && req.Invoked != 0 && req.executedAt != 0 &&
 		operation.Of(cmd.action).IsChange() {
 		c.fail(Sessions, "%s is executed twice, as %v and as %v: its client retried without a "+
@@ -142,8 +140,8 @@ func (c *sessionChecker) checkApplied(r *record.Record) {
 	case !got.effect && !expected.effect && got == c.requests.find(cmd.request).appliedReply:
 		// The duplicate repeats the wrong result of the original execution.
 	case got.effect && expected.effect:
-		c.fail(StateMachineSafety, "%v applies %v (%s) and returns %v, but the log implies %v",
-			r.Server, r.Index, cmd.describe(), got, expected)
+		c.fail(StateMachineSafety, "%v applies %v (%s) and returns %v, but the log implies %v%s",
+			r.Server, r.Index, cmd.describe(), got, expected, mismatch(got.value, expected.value))
 	default:
 		c.fail(Sessions,
 			"%v applies %v (%s): the request is %s, but the log implies that it is %s",
@@ -161,8 +159,8 @@ func (c *sessionChecker) onAnswered(r *record.Record, req *request) {
 	c.exercised[Sessions]++
 	answer := reply{outcome: r.Outcome, value: c.model.shared(req.Key, r.Value)}
 	if req.sentReply.outcome != 0 && req.sentReply != answer {
-		c.fail(Sessions, "%v returns %v for %s, but an earlier response was %v",
-			r.Server, answer, c.name(idOf(r)), req.sentReply)
+		c.fail(Sessions, "%v returns %v for %s, but an earlier response was %v%s", r.Server, answer,
+			c.name(idOf(r)), req.sentReply, mismatch(answer.value, req.sentReply.value))
 	}
 	req.sentReply = answer
 }
@@ -182,8 +180,8 @@ func (c *sessionChecker) compareWithReply(r *record.Record) {
 	if got.outcome.NotDone() || expected.outcome.NotDone() {
 		check = Sessions
 	}
-	c.fail(check, "%s returns %v, but the log implies that %v returns %v%s",
-		c.name(idOf(r)), got, r.Index, expected, c.explainExpected(r, expected))
+	c.fail(check, "%s returns %v, but the log implies that %v returns %v%s%s", c.name(idOf(r)), got,
+		r.Index, expected, c.explainExpected(r, expected), mismatch(got.value, expected.value))
 }
 
 // explainExpected returns a suffix for a violation message. The suffix explains the expected result
@@ -234,6 +232,9 @@ func (r reply) String() string {
 	}
 	return vocabulary.Outcome(r.outcome)
 }
+
+// mismatch returns a suffix for a message in which two values would otherwise look the same.
+func mismatch(got, want string) string { return vocabulary.Mismatch(got, want, maxValueLen) }
 
 // handling describes whether the request was rejected, executed, or skipped as a duplicate.
 func (r reply) handling() string {

@@ -48,6 +48,15 @@ func (h *shrinker) robustness(s *scenario.Scenario) (fails int) {
 	return fails
 }
 
+// triggerKinds lists the kinds of records that are tried as fault triggers, in order. Each is
+// either an event that a reader would recognize as a cause, or one after which a fault does the
+// most harm.
+var triggerKinds = []record.Kind{
+	record.BecameLeader, record.BecameCandidate, record.Appended, record.Committed,
+	record.Persisted, record.Delivered, record.Returned, record.Crashed, record.Restarted,
+	record.Truncated, record.SnapshotTaken, record.SnapshotInstalled,
+}
+
 // triggersMax is the number of events before a fault that are tried as its trigger.
 const triggersMax = 12
 

@@ -84,7 +84,9 @@ func (h *shrinker) recorded(
 	}
 	w := newRecorder(usual, vtime.Duration(high), level)
 	w.retry = c.Client.Retry
-	h.lab.Run(s, seed, w.observe)
+	limited := *s // what follows the violation can be far longer than what leads to it
+	limited.Cluster.MaxEvents = min(s.Cluster.MaxEvents, h.eventLimit())
+	h.lab.Run(&limited, seed, w.observe)
 	w.addFinalRequests(c)
 
 	c.Network.Link = network.Link{

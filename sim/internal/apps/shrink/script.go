@@ -37,7 +37,7 @@ func Script(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 	}
 	h.first, h.seeds, h.seedEvents = h.best, scriptSeeds, scriptSeeds*first.Events
 	h.removeParts()
-	h.best.Frozen = AnySeed(h.best.Scenario)
+	h.best.Frozen = isFrozen(h.best.Scenario)
 	h.pinDefaults()
 	h.best.Stopped = h.stopped
 	return h.best, true

@@ -10,7 +10,7 @@
 //	try.go       testing whether a candidate fails in the same way
 //	parts.go     removing parts and reducing numbers
 //	smaller.go   removing servers, clients, and requests
-//	few.go       reducing a case to one or two well-timed faults
+//	seeds.go     shrinking other runs with the same failure
 //	freeze.go    making the random choices of a run explicit; recorder.go collects them
 //	round.go     shortening and rounding times
 //	blackbox.go  the settings that the case of a black box keeps
@@ -36,7 +36,7 @@ import (
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/scenario"
@@ -51,6 +51,10 @@ type Options struct {
 	Events   uint64
 	Continue func() bool // called before each run, if not nil; false stops the search
 	Progress func(*Case) // called with each smaller case, if not nil
+
+	// Generator, if not nil, is a scenario such as stress that has generated the run from its seed.
+	// If the case of raftkv/raft stays long, Shrink also tries other seeds with the same failure.
+	Generator *scenario.Scenario
 }
 
 // A Case is a failing scenario.
@@ -69,6 +73,10 @@ type Case struct {
 	// Pinned lists the defaults that the failure depends on, such as raft.heartbeat. The case's
 	// file sets them explicitly.
 	Pinned []string
+
+	// OtherSeed is the seed of [Options].Generator from which the case was shrunk, or nil if it was
+	// shrunk from the given run.
+	OtherSeed *uint64
 
 	// Stopped reports whether a limit in [Options] ended the search early.
 	Stopped bool
@@ -92,7 +100,13 @@ func (c *Case) ExpectFailure() {
 // false if the run has no violation. It also reports false if the run merely did not finish in
 // time, because that failure would shrink to a run of zero duration.
 func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
-	h := newShrinker(s, o)
+	if o.Generator != nil && s.Cluster.Server.Protocol == "" {
+		return shrinkGenerated(s, seed, o)
+	}
+	return newShrinker(s, o).shrink(s, seed)
+}
+
+func (h *shrinker) shrink(s *scenario.Scenario, seed uint64) (Case, bool) {
 	first := h.lab.Convict(s, seed, s.Cluster.MaxEvents)
 	if first.Violation == nil || first.Check == check.Finished {
 		return Case{}, false
@@ -106,7 +120,8 @@ func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 		Seed:     seed, Events: first.Events, Violation: *first.Violation,
 	}
 	h.first, h.smallest = h.best, h.best
-	if h.threads = p.Threads && !AnySeed(h.best.Scenario); h.threads {
+	h.deriveSettle()
+	if h.threads = p.Threads && !isFrozen(h.best.Scenario); h.threads {
 		if h.whole {
 			h.shrinkWhole()
 		} else {
@@ -116,7 +131,7 @@ func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 		return h.best, true
 	}
 	h.truncate()
-	h.best.Frozen = AnySeed(h.best.Scenario)
+	h.best.Frozen = isFrozen(h.best.Scenario)
 	h.first, h.smallest = h.best, h.best
 	if h.best.Frozen {
 		h.refine()
@@ -226,7 +241,7 @@ func (h *shrinker) runStrategy(a strategy) {
 	h.best, h.seedEvents = h.first, a.events
 	for _, h.seeds = range a.seeds {
 		h.removeParts()
-		if h.module {
+		if h.module || h.stopped {
 			h.updateSmallest()
 		}
 		if h.isDone() {
@@ -252,19 +267,24 @@ func (h *shrinker) runStrategy(a strategy) {
 func (h *shrinker) refine() {
 	for range 2 {
 		h.removeParts()
-		if h.withFew() {
-			h.removeParts()
-		}
 		h.round()
 	}
 	h.updateSmallest()
 }
 
-// updateSmallest saves the current case if it is the smallest so far. A frozen case is always
-// preferred to a randomized one.
+// isBetterThan reports whether c is preferable to other. A frozen case survives more changes of the
+// code than a randomized one, so it is preferred, unless it is too long to read.
+func (c *Case) isBetterThan(other *Case) bool {
+	own, others := c.Lines(), other.Lines()
+	if c.Frozen == other.Frozen || max(own, others) > enoughLines {
+		return own < others
+	}
+	return c.Frozen
+}
+
+// updateSmallest saves the current case if it is the best so far.
 func (h *shrinker) updateSmallest() {
-	s := &h.smallest
-	if h.best.Frozen && !s.Frozen || h.best.Frozen == s.Frozen && h.best.Lines() < s.Lines() {
+	if h.best.isBetterThan(&h.smallest) {
 		h.smallest = h.best
 		if h.options.Progress != nil {
 			h.options.Progress(&h.smallest)
@@ -284,19 +304,26 @@ func plain(s *scenario.Scenario) *scenario.Scenario {
 	return &copied
 }
 
-// truncate tries to end the scenario just after its violation.
+// deriveSettle tries to replace the scenario's time limit for healing with the automatic one, which
+// stays sufficient for correct code as the other settings change.
+func (h *shrinker) deriveSettle() {
+	if s := *h.best.Scenario; s.Cluster.Settle != world.AutoSettle {
+		s.Cluster.Settle = world.AutoSettle
+		h.try(&s)
+	}
+}
+
+// truncate tries to heal the cluster soon after the violation. Nearly every removal shifts the time
+// of the violation a little, and must not move it past that point.
 func (h *shrinker) truncate() {
 	v := h.run(h.best.Scenario, h.best.Seed).Violation
 	if v == nil {
 		return
 	}
 	s := *h.best.Scenario
-	if end := v.At.Sub(0) + vtime.Millisecond; end < s.Cluster.Duration {
+	if end := roundUp(v.At.Sub(0)*9/8+1, durationStep); end < s.Cluster.Duration {
 		s.Cluster.Duration = end
-		if !s.Cluster.Server.IsBlackBox() {
-			s.Cluster.Settle = 0
-		}
-		s.Cluster.Faults = faultsBefore(s.Cluster.Faults, vtime.Time(end))
+		s.Cluster.Faults = faultsBefore(s.Cluster.Faults, v.At+1)
 		h.try(&s)
 	}
 }
@@ -312,6 +339,9 @@ func (c *Case) TOML(from string, width int) []byte {
 	}
 	head := text.Comment(width, c.Violation.Message+".")
 	head += text.Comment(width, summary+" Shrunk from "+from+".")
+	if note := c.OtherSeedNote(); note != "" {
+		head += text.Comment(width, note)
+	}
 	s := *c.Scenario
 	s.Expect.MinAnsweredRatio = 0 // the case tests the violated check, not availability
 	if !c.Frozen {

@@ -93,14 +93,13 @@ func (h *shrinker) tryFrozen(s *scenario.Scenario) bool {
 	return false
 }
 
-// tryOnce makes s the current case if it fails in the same way and a second seed produces the same
-// trace.
+// tryOnce makes s the current case if it fails in the same way, and no random draw affects that.
 func (h *shrinker) tryOnce(s *scenario.Scenario) bool {
-	if h.stopped || !isFrozen(&s.Cluster) {
+	if h.stopped || world.IsRandomized(&s.Cluster) {
 		return false
 	}
 	result := h.run(s, h.best.Seed)
-	if result.Violation == nil || h.run(s, ^h.best.Seed).Hash != result.Hash {
+	if result.Violation == nil || lab.UsedSeed(&h.lab, s) {
 		return false
 	}
 	return h.accept(s, h.best.Seed, &result)
@@ -114,7 +113,11 @@ func (h *shrinker) tryOnce(s *scenario.Scenario) bool {
 //   - It produces the same trace in a new Lab. Buggy code may depend on state left by an earlier
 //     run.
 func (h *shrinker) accept(s *scenario.Scenario, seed uint64, result *lab.Conviction) bool {
-	_, err := scenario.Parse("", s.Short())
+	file := s.Short()
+	if !h.module {
+		h.spent += result.Events + uint64(len(file)) // a byte takes about as long as an event
+	}
+	_, err := scenario.Parse("", file)
 	if err != nil || isDriftBounded(&h.first.Scenario.Cluster) && !isDriftBounded(&s.Cluster) ||
 		h.runToFailure(newObserver(), s, seed, h.eventLimit()).Hash != result.Hash {
 		return false
@@ -139,7 +142,7 @@ func (h *shrinker) eventLimit() uint64 {
 // run runs s within the event limit and returns the result. If s fails in a different way than the
 // case being shrunk, the result has no violation.
 func (h *shrinker) run(s *scenario.Scenario, seed uint64) lab.Conviction {
-	if !h.isFair(s) {
+	if !h.isFair(s) || !h.leavesTime(s) {
 		return lab.Conviction{}
 	}
 	result := h.runToFailure(&h.lab, s, seed, h.eventLimit())
@@ -150,6 +153,13 @@ func (h *shrinker) run(s *scenario.Scenario, seed uint64) lab.Conviction {
 	return result
 }
 
+// leavesTime reports whether correct code has as much time to finish in the candidate s as in the
+// current case. Otherwise, the case could violate finished or liveness once its bug is fixed.
+func (h *shrinker) leavesTime(s *scenario.Scenario) bool {
+	old, c := &h.best.Scenario.Cluster, &s.Cluster
+	return c.Settle != 0 || old.Settle == 0 && c.Duration >= old.Duration
+}
+
 // spend accounts for a run, and stops the search if the budget is spent or the caller asks for it.
 func (h *shrinker) spend(events uint64) {
 	h.spent += events
@@ -157,9 +167,23 @@ func (h *shrinker) spend(events uint64) {
 		h.options.Continue != nil && !h.options.Continue()
 }
 
-// AnySeed reports whether s is frozen, meaning that its run is the same with every seed.
+// isFrozen reports whether no random draw affects the run of s up to its first violation.
+func isFrozen(s *scenario.Scenario) bool {
+	if world.IsRandomized(&s.Cluster) {
+		return false
+	}
+	var l lab.Lab
+	l.Convict(s, 1, s.Cluster.MaxEvents)
+	return !lab.UsedSeed(&l, s)
+}
+
+// AnySeed reports whether s can be replayed without a seed. That holds if it is frozen, or if two
+// seeds give the same run, which earlier releases accepted as evidence for that.
 func AnySeed(s *scenario.Scenario) bool {
-	if !isFrozen(&s.Cluster) {
+	if !s.Generates() && isFrozen(s) {
+		return true
+	}
+	if !looksFrozen(&s.Cluster) {
 		return false
 	}
 	var l lab.Lab
@@ -167,9 +191,9 @@ func AnySeed(s *scenario.Scenario) bool {
 	return l.Convict(s, 1, limit).Hash == l.Convict(s, ^uint64(1), limit).Hash
 }
 
-// isFrozen reports whether c fixes the usual sources of randomness: network latency, election
+// looksFrozen reports whether c fixes the usual sources of randomness: network latency, election
 // timeouts, requests, and disk damage.
-func isFrozen(c *world.Config) bool {
+func looksFrozen(c *world.Config) bool {
 	low, high := c.Network.Latency.Bounds()
 	randomRequests := len(c.Client.Script) == 0 && c.Client.Requests > 0 && c.Clients > 0
 	damages := func(f fault.Fault) bool { return f.Do.DamagesDisk() }

@@ -1,0 +1,127 @@
+package lab
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/space/generator"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+func TestQuickPathFindsARepeatedPut(t *testing.T) {
+	s := parse(t, "put-twice", `num_nodes = 3
+		message = [{link = {from = "n1", to = "c1"}, request = "put", nth = 1, do = "drop"}]
+		checks.sessions = false
+		workload = {retry = "50ms", sessions = false, script = [{at = "1s", client = "c1", put = "x", value = "a"}]}`)
+	if r := new(Lab).Run(s, 1, nil); r.Violation == nil || r.Violation.Check != check.Linearizability {
+		t.Errorf("got %+v, want a violation of linearizability", r.Violation)
+	}
+}
+
+// TestQuickPathAgreesWithFull compares the checks of a sweep with those of a single run, on correct
+// clusters and on broken ones.
+func TestQuickPathAgreesWithFull(t *testing.T) {
+	var generators []*generator.Generator
+	for _, set := range [][]scenario.Assignment{
+		nil,
+		{{Key: "workload.retry", Value: "20ms"}, {Key: "workload.sessions", Value: "false"}},
+		{{Key: "raft.reads", Value: "stale"}, {Key: "checks.exempt_stale_reads", Value: "false"}},
+		{{Key: "storage.lie_sync", Value: "0.9"}},
+	} {
+		g, err := generator.New(set...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		generators = append(generators, g)
+	}
+	quick, full := Lab{Blind: true, Unread: Unread{Marks: true}}, Lab{Thorough: true}
+	rapid.Check(t, func(t *rapid.T) {
+		s, _ := generators[rapid.IntRange(0, len(generators)-1).Draw(t, "generator")].Draw(t)
+		for _, c := range check.Checks() {
+			if c == check.ValidState || c != check.Linearizability && rapid.Bool().Draw(t, c.String()) {
+				s.ChecksOff = append(s.ChecksOff, c.String())
+			}
+		}
+		seed := rapid.Uint64().Draw(t, "seed")
+		got, want := quick.Run(s, seed, nil), full.Run(s, seed, nil)
+		if got.Status != want.Status || got.Hash != want.Hash || !slices.Equal(got.Violations, want.Violations) {
+			t.Fatalf("the quick path gives %v %v, the full one %v %v", got.Status, got.Violations, want.Status,
+				want.Violations)
+		}
+	})
+}
+
+// TestLogOrderNeedsNoOtherCheck falsifies what servers have proposed and returned, as broken code
+// could. With all other checks off, the order of the log must not explain an impossible history.
+func TestLogOrderNeedsNoOtherCheck(t *testing.T) {
+	var off check.Set
+	for _, c := range check.Checks() {
+		off = off.With(c)
+	}
+	var l Lab
+	var checker check.Checker
+	rapid.Check(t, func(t *rapid.T) {
+		s, _ := scenario.Parse("few.toml", []byte(`num_nodes = 1
+			num_clients = 2
+			network.loss = 0.1
+			raft.reads = "`+rapid.SampledFrom([]string{"log", "read_index"}).Draw(t, "reads")+`"
+			[workload]
+			keys = ["a", "b"]
+			timeout = "15ms"
+			mix = {put = 1, get = 2, delete = 1, write = 1, append = 1, cas = 1}
+			`+rapid.SampledFrom([]string{"", `retry = "1ms"`, "retry = '1ms'\nsessions = false"}).Draw(t, "retry")))
+		var original []record.Record
+		l.Run(s, rapid.Uint64().Draw(t, "seed"), func(r *record.Record) { original = append(original, *r) })
+		for range 20 {
+			records := falsified(t, original)
+			status := func(prepare func()) check.Status {
+				checker.Reset(off.Without(check.Linearizability))
+				prepare()
+				for i := range records {
+					checker.Observe(&records[i])
+				}
+				checker.Finish()
+				return checker.Status(check.Linearizability)
+			}
+			if got, want := status(func() {}), status(checker.SearchAll); got != want {
+				t.Fatalf("the quick path gives %v, the full one %v: %+v", got, want, checker.First())
+			}
+		}
+	})
+}
+
+// falsified returns a copy of records with a wrong response, or with two requests confused.
+func falsified(t *rapid.T, records []record.Record) []record.Record {
+	records = slices.Clone(records)
+	var returns []int
+	for i, r := range records {
+		if r.Kind == record.Returned && r.Action != record.OpenSession {
+			returns = append(returns, i)
+		}
+	}
+	r := &records[rapid.SampledFrom(returns).Draw(t, "response")]
+	other := records[rapid.SampledFrom(returns).Draw(t, "other")]
+	switch rapid.IntRange(0, 4).Draw(t, "bug") {
+	case 0:
+		r.Outcome, r.Value = other.Outcome, other.Value
+	case 1:
+		r.Outcome = rapid.SampledFrom([]record.Outcome{record.Rejected, record.NoSession}).Draw(t, "outcome")
+	case 2: // served from the store, as if it were a read
+		r.Outcome, r.Index, r.EntryTerm = record.OK, other.Index, 0
+	case 3: // the entry of another request is taken for this one's
+		for i := range records {
+			if p := &records[i]; p.Kind == record.Proposed && p.Index == other.Index {
+				p.Client, p.Operation = r.Client, r.Operation
+			}
+		}
+		fallthrough
+	default:
+		other.Client, other.Operation, other.Event, other.At = r.Client, r.Operation, r.Event, r.At
+		*r = other
+	}
+	return records
+}
