@@ -43,7 +43,8 @@ var expectFields = []toml.Field[Scenario]{
 		func(s *Scenario) *[]MarkTimes { return &s.Expect.AtMost }),
 	toml.Key("max_unavailable", "",
 		"the longest allowed unavailability: a period in which clients have requests outstanding "+
-			"and none completes. In JSON results, the field is outage_ns",
+			"and none completes. Stopped and isolated clients do not count. In JSON results, the "+
+			"field is outage_ns",
 		toml.Optional(positive),
 		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxUnavailable }),
 	toml.Key("max_stale", "",

@@ -398,6 +398,6 @@ func warnOfSlowGroupCommit(r *toml.Reader, root *toml.Node, s *Scenario) {
 	if n := nodeAt(root, "storage.group_commit"); s.Cluster.Server.GroupCommit &&
 		isChosen(r, root, n) && slices.ContainsFunc(s.Cluster.Faults, isSlow) {
 		r.Warnf(n.At, "slow_cpu disables storage.group_commit on its servers while it lasts; "+
-			"without fsync_blocks, writes still share an fsync")
+			"to let writes share an fsync, remove fsync_blocks")
 	}
 }

@@ -66,7 +66,8 @@ type Scenario struct {
 }
 
 // Has reports whether the scenario's file defines the named top-level table, such as workload. TOML
-// does not allow such a table to be defined a second time.
+// does not allow such a table to be defined a second time. For "duration", Has reports whether the
+// user has set that key.
 func (s *Scenario) Has(table string) bool { return slices.Contains(s.tables, table) }
 
 // Expect holds the requirements that a run must meet in addition to the checks.
@@ -213,6 +214,7 @@ func Read(in Input) (Resolved, error) {
 	r := toml.Reader{Top: toml.FormOf(schema).Members, Hint: otherShape, Into: &read}
 	root := r.Open(in.Name, in.Data)
 	var fixed []string
+	var setsDuration bool
 	if root.StringAt("package") != "" {
 		return fail("this file describes a whole server; use it as the protocol of a scenario, " +
 			"as in sim sweep stress -set protocol=FILE")
@@ -232,6 +234,7 @@ func Read(in Input) (Resolved, error) {
 			fixed = fixedLines(root)
 		}
 		fitProtocol(&r, root)
+		setsDuration = isChosen(&r, root, root.Child("duration"))
 		fitDuration(&r, root)
 		read.readDocument(&r, root)
 		checkSettle(&r, root)
@@ -246,9 +249,10 @@ func Read(in Input) (Resolved, error) {
 	if in.generated {
 		return Resolved{Scenario: s, root: root, generated: true}, nil
 	}
-	warnOfUnusedExpectations(&r, root, s)
-	warnOfSlowGroupCommit(&r, root, s)
-	warnOfLostCopies(&r, root, s)
+	if setsDuration {
+		s.tables = append(s.tables, "duration")
+	}
+	warnOfIneffectiveKeys(&r, root, s)
 	if problem := s.exceededLimit(); problem != "" {
 		return fail("%s", problem)
 	}
@@ -266,6 +270,12 @@ func Read(in Input) (Resolved, error) {
 	return Resolved{
 		Scenario: s, Study: read.study, Saved: read.saved, root: root, warnings: r.Warnings,
 	}, nil
+}
+
+func warnOfIneffectiveKeys(r *toml.Reader, root *toml.Node, s *Scenario) {
+	warnOfUnusedExpectations(r, root, s)
+	warnOfSlowGroupCommit(r, root, s)
+	warnOfLostCopies(r, root, s)
 }
 
 // removeBugTable removes the [bug] table of a file in testdata/zoo. It describes the injected bug

@@ -394,7 +394,7 @@ var storageFields = []toml.Field[Scenario]{
 		WithAliases("blocking", "blocks", "blocking_fsync", "sync_blocks", "wait_for_disk"),
 	toml.Key("group_commit", "",
 		"with fsync_blocks, let one fsync cover all requests that arrived during the previous "+
-			"one. Otherwise each request has a separate fsync",
+			"one. Otherwise, and under slow_cpu, each request has a separate fsync",
 		toml.Optional(toml.Boolean),
 		func(s *Scenario) *bool { return &s.Cluster.Server.GroupCommit }).
 		WithAliases("batch_sync", "batch_fsync"),

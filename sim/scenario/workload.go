@@ -203,7 +203,7 @@ var bursts = toml.TableOf([]toml.Field[burstParams]{
 	toml.Required(toml.Key("length", "", "how long clients send requests", positive,
 		func(b *burstParams) *vtime.Duration { return &b.length })),
 	toml.Required(toml.Key("pause", "", "how long clients then begin no request; a request "+
-		"that is due meanwhile is sent when the next burst begins", positive,
+		"that would fall in it is due when the next burst begins, and no others arrive", positive,
 		func(b *burstParams) *vtime.Duration { return &b.pause })),
 }, nil)
 

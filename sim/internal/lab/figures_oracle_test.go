@@ -10,6 +10,7 @@ import (
 	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/space/generator"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
 )
@@ -31,17 +32,20 @@ func TestFiguresMatchOracle(t *testing.T) {
 			}
 		})
 		o.workload = l.world.ResolvedConfig().Client
+		o.startupLimit = max(world.DelaysOf(l.world).StartupEnd, o.timeOf(record.FaultBegan), vtime.Time(vtime.Second))
 		o.compare(&r)
 	})
 }
 
 // A figuresOracle derives the times at which requests were due from the workload and the faults. It
-// shares only the sampling of gaps and think times with the simulator.
+// shares only the sampling of gaps and think times, and the limit of startup, with the simulator.
 type figuresOracle struct {
 	*rapid.T
 	seed     uint64
 	workload client.Config
 	records  []record.Record
+
+	startupLimit vtime.Time // the end of startup, if that precedes the first election
 }
 
 // find returns the records of a kind. If number is not 0, it returns only those of that client.
@@ -127,6 +131,9 @@ func (o *figuresOracle) follow(number uint32) (latencies []vtime.Duration, unsen
 	}
 	for _, r := range sent {
 		start := func(due vtime.Time) vtime.Time {
+			if o.startupLimit < elected {
+				return min(r.At, max(due, o.startupLimit))
+			}
 			if due <= elected {
 				return min(r.At, max(elected, sent[0].At))
 			}
@@ -186,11 +193,17 @@ func (o *figuresOracle) compare(r *Result) {
 		o.Fatalf("the latency of due requests is %v, want %v", n.LatencyOfDue, want)
 	}
 	if len(sent) > 0 {
-		o.compareThroughput(r, sent[0].At, end)
+		o.compareThroughput(r, &sent[0], end)
 	}
 }
 
-func (o *figuresOracle) compareThroughput(r *Result, from, end vtime.Time) {
+func (o *figuresOracle) compareThroughput(r *Result, first *record.Record, end vtime.Time) {
+	from := first.At
+	for _, e := range o.find(record.BecameLeader, 0) {
+		if due := first.At.Add(-first.Waited); due < e.At && e.Event <= first.Event {
+			from = due
+		}
+	}
 	served, ended := 0, 0
 	for _, next := range o.records {
 		if next.Kind == record.Healed {
@@ -199,7 +212,7 @@ func (o *figuresOracle) compareThroughput(r *Result, from, end vtime.Time) {
 		if next.Kind != record.Returned {
 			continue
 		}
-		if ended++; ended == r.Ops.Total {
+		if ended++; ended == r.Numbers.Due {
 			end = next.At
 		}
 		if next.Outcome.Answered() {

@@ -89,6 +89,17 @@ func TestLatencyExcludesStartup(t *testing.T) {
 	}
 }
 
+func TestAnEarlyOutageIsNoStartup(t *testing.T) {
+	r := runFigure(t, "outage.toml", `fault=[{at="0s", do="crash", nodes=["n1","n2"], for="8s"}]`)
+	expectNear(t, "the longest latency", inSeconds(r.Numbers.Latency.Longest), 8-1, 0.1)
+	expectNear(t, "the throughput", throughputOf(r), 50, 0.15)
+}
+
+func TestThroughputEndsWithTheLastClient(t *testing.T) {
+	r := runFigure(t, "dies.toml", "num_clients=1", `fault=[{at="2s", do="crash", node="c1"}]`)
+	expectNear(t, "the window", inSeconds(r.Numbers.Window), 2, 0.02)
+}
+
 func TestOmittedRequestsInJSON(t *testing.T) {
 	var got struct {
 		Numbers struct {
@@ -109,7 +120,7 @@ func TestOmittedRequestsInJSON(t *testing.T) {
 
 func TestOnlyTheClusterIsUnavailable(t *testing.T) {
 	for _, name := range []string{"paused-client.toml", "give-up.toml", "idle-restore.toml"} {
-		r := runFigure(t, name)
+		r := runFigure(t, name, "workload.timeout=7s")
 		if r.Status != Pass || r.Unavailable > 100*ms || len(r.Numbers.Leaderless) != 1 || r.stoppage.QuorumLost {
 			t.Errorf("%s: %v, unavailable for %v, %+v", name, r.Status, r.Unavailable, r.Numbers)
 		}
@@ -130,7 +141,10 @@ func TestHintsOnTheLoad(t *testing.T) {
 		{"overload.toml", []string{"workload.lanes_max=1000"}, ""},
 		{"outage.toml", []string{"workload.lanes_max=20", "workload.keys.count=1000"}, ""},
 		{"rate.toml", nil, "requests_per_client"},
-		{"rate.toml", []string{"duration=60s"}, "requests_per_client"},
+		{"default", []string{"duration=60s"}, "requests_per_client"},
+		{"default", []string{"num_clients=64", "workload.arrivals.rate=100"}, "requests_per_client"},
+		{"majority", nil, ""},
+		{"store-rules", nil, ""},
 		{"rate.toml", []string{"duration=1s", "workload.requests_per_client=1000000"}, ""},
 		{"held-request.toml", nil, "script[0]"},
 		{"give-up.toml", nil, "script[0]"},

@@ -102,7 +102,7 @@ func (l *Lab) shortLoadHint(s *scenario.Scenario, r *Result) *Hint {
 		return nil
 	}
 	cause := fmt.Sprintf("workload.requests_per_client = %d", c.Requests)
-	if end := l.load.end.Sub(0); end < shortestLoad(&s.Cluster) {
+	if end := l.load.end.Sub(0); s.Has("duration") && end < shortestLoad(&s.Cluster) {
 		h := &Hint{Says: fmt.Sprintf("%s ended the load at %s, although duration is %s.", cause,
 			formatDuration(end), formatDuration(s.Cluster.Duration))}
 		// min_answered_ratio would also count the requests that are never due.
@@ -123,17 +123,11 @@ func (l *Lab) shortLoadHint(s *scenario.Scenario, r *Result) *Hint {
 		formatShort(decimal(offered)), formatShort(decimal(c.Arrivals.Rate)), cause)}
 }
 
-// shortestLoad returns the time before which the end of the load is probably unintended. It is 0
-// for the default duration, which late faults extend. A closed loop takes an unknown time under
-// faults, so a scenario may leave it more room.
+// shortestLoad returns the time before which the end of the load is probably unintended. A closed
+// loop takes an unknown time under faults, so a scenario may leave it more room.
 func shortestLoad(c *world.Config) vtime.Duration {
-	const defaultDuration = vtime.Minute
-	isDefault := c.Duration == defaultDuration
-	for i := range c.Faults {
-		isDefault = isDefault || c.Faults[i].At.Sub(0) >= defaultDuration
-	}
 	switch {
-	case isDefault || c.UntilLeader:
+	case c.UntilLeader:
 		return 0
 	case c.Client.Arrivals.Rate > 0 || c.Nemesis == nil && len(c.Faults) == 0:
 		return c.Duration / 10 * 9
@@ -145,7 +139,7 @@ func shortestLoad(c *world.Config) vtime.Duration {
 
 // lanesHint returns a hint if lanes_max has delayed enough requests to affect the p99, or nil.
 func (l *Lab) lanesHint(s *scenario.Scenario, r *Result) *Hint {
-	delayed := world.DelaysOf(l.world).ForLane
+	delayed := world.SentAfterQueueing(l.world)
 	if delayed <= r.Numbers.Due/100 {
 		return nil
 	}
@@ -180,11 +174,13 @@ func (l *Lab) lateScriptHint(s *scenario.Scenario) *Hint {
 		". A request's timeout and give_up start only when it is sent."}
 }
 
-// isRoutine reports whether a request has waited only for startup or for a session, and neither a
-// timeout nor a fault has prolonged that. Nearly every script with retries has such a request.
+// isRoutine reports whether a request has waited only for startup, for a session, or for an earlier
+// one with the same time, and neither a timeout nor a fault has prolonged that. Many scripts have
+// such requests.
 func (l *Lab) isRoutine(r world.LateRequest, timeout vtime.Duration) bool {
 	isStartup := r.Due <= world.DelaysOf(l.world).StartupEnd
 	intervenes := func(fault record.Record) bool { return r.Due < fault.At && fault.At <= r.Sent }
-	return (isStartup || !r.ForClient && !r.ForLeader) && r.Sent.Sub(r.Due) < timeout &&
+	isPlanned := (!r.ForClient || r.IsSequel) && !r.ForLeader
+	return (isStartup || isPlanned) && r.Sent.Sub(r.Due) < timeout &&
 		!slices.ContainsFunc(l.faults, intervenes)
 }

@@ -44,8 +44,8 @@ type jsonNumbers struct {
 
 	// throughput in ops/s, which is served divided by window_ns
 	Answers decimal `json:"answers_per_second"`
-	// the time in which load was offered: from the sending of the first request until the workload
-	// has no request left, the cluster heals, or the run ends
+	// the time in which load was offered: from the first request that is sent until the last due
+	// request ends, the cluster heals, or the run ends
 	Window vtime.Duration `json:"window_ns"`
 	Served int            `json:"served"` // number of requests that completed in that time
 	// messages between servers per completed request
@@ -168,7 +168,8 @@ func formatLatency(l metrics.Latency) string {
 func (r *Result) throughputText() string {
 	rate := formatShort(r.opsPerSecond()) + " ops/s"
 	if later := r.Numbers.Answered - r.Numbers.Served; later > 0 {
-		rate += fmt.Sprintf(" until healing (%d completed later)", later)
+		rate += fmt.Sprintf(" over %s (omits %d completed later)", formatDuration(r.Numbers.Window),
+			later)
 	}
 	return fmt.Sprintf("%s; %s messages and %s bytes per op", rate,
 		formatShort(r.perOp(r.Messages)), formatShort(r.perOp(r.SentBytes)))

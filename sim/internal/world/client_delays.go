@@ -7,11 +7,14 @@ import (
 
 // Delays describes the requests that clients could not send when they were due.
 type Delays struct {
-	// StartupEnd is the time of the first election or response, or [vtime.Never].
+	// StartupEnd is the time of the first election or response, unless [clients.limitStartup] has
+	// set an earlier one. It is [vtime.Never] until then.
 	StartupEnd vtime.Time
-	// ForLane is the number of requests that arrived while their client had LanesMax open ones.
-	ForLane  int
-	Scripted []LateRequest // in the order of sending
+	Scripted   []LateRequest // in the order of sending
+
+	hasStarted bool // there has been an election or a response
+	isOverdue  bool // StartupEnd is a limit that the cluster has not met so far
+	forLane    int  // the requests that arrived while their client had LanesMax open ones
 }
 
 // A LateRequest is a scripted request that was sent after it was due.
@@ -23,10 +26,32 @@ type LateRequest struct {
 // DelaysOf returns the delays of w's run so far.
 func DelaysOf(w *World) *Delays { return &w.clients.delays }
 
-func (cs *clients) isStartingUp() bool { return cs.delays.StartupEnd == vtime.Never }
+// SentAfterQueueing returns the number of requests that were sent late for lack of a lane.
+func SentAfterQueueing(w *World) int {
+	count := w.clients.delays.forLane
+	for i := range w.clients.byNumber {
+		count -= int(w.clients.byNumber[i].Queued())
+	}
+	return max(0, count)
+}
+
+func (cs *clients) isStartingUp() bool { return !cs.delays.hasStarted }
 
 func (cs *clients) endStartup() {
-	cs.delays.StartupEnd = min(cs.delays.StartupEnd, cs.recorder.Now())
+	d := &cs.delays
+	if now := cs.recorder.Now(); !d.hasStarted && now <= d.StartupEnd {
+		d.StartupEnd, d.isOverdue = now, false
+	}
+	d.hasStarted = true
+}
+
+// limitStartup is called when a fault begins. A fault that prevents the first election causes an
+// outage, which must not pass for startup.
+func (cs *clients) limitStartup() {
+	if d := &cs.delays; d.StartupEnd == vtime.Never {
+		usual := max(vtime.Second, 2*cs.config.longestElection())
+		d.StartupEnd, d.isOverdue = max(cs.recorder.Now(), vtime.Time(usual)), true
+	}
 }
 
 // noteSent accounts for a request of the workload that c sends now, and returns how long it has
@@ -38,8 +63,11 @@ func (cs *clients) noteSent(c *client.Client, wait client.Wait) vtime.Duration {
 	if wait.IsScripted && due < now {
 		cs.delays.Scripted = append(cs.delays.Scripted, LateRequest{wait, now})
 	}
-	if due <= cs.delays.StartupEnd {
-		due = max(cs.delays.StartupEnd, c.FirstSent)
+	switch end := cs.delays.StartupEnd; {
+	case cs.delays.isOverdue:
+		due = max(due, end)
+	case due <= end:
+		due = max(end, c.FirstSent)
 	}
 	return now.Sub(min(due, now))
 }

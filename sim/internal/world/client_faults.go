@@ -19,7 +19,7 @@ type clientFaults struct {
 	held []clientEvent
 	// absent lists the clients that no cluster could serve, because they are stopped or cut off
 	// from every server.
-	absent []uint32
+	absent []absence
 }
 
 // updateFaults puts the clients and their links into the state that the active faults require.
@@ -28,7 +28,6 @@ func (cs *clients) updateFaults(faults *fault.Timeline) {
 		cs.faults.states = make([]server.State, len(cs.byNumber))
 	}
 	cs.updateOutage()
-	cs.faults.absent = cs.faults.absent[:0]
 	var conditions []network.ClientCondition
 	for f, links := range faults.OnClientLinks() {
 		conditions = append(conditions, network.ClientCondition{
@@ -48,9 +47,7 @@ func (cs *clients) updateFaults(faults *fault.Timeline) {
 			*state = server.Down
 			cs.crash(number)
 		}
-		if cs.isStopped(number) || cs.reachable(number) == 0 {
-			cs.faults.absent = append(cs.faults.absent, number)
-		}
+		cs.updateAbsence(number)
 	}
 	cs.releaseHeld()
 }

@@ -130,7 +130,7 @@ func (cs *clients) onArrival(number uint32) {
 	if ok {
 		cs.issueRequest(number, lane)
 	} else if cs.leaderless == 0 { // otherwise, one more lane would wait too
-		cs.delays.ForLane++
+		cs.delays.forLane++
 	}
 }
 
@@ -160,6 +160,9 @@ func (cs *clients) issueRequest(number, lane uint32) {
 	if cs.isStopped(number) { // a crash has freed the lane for a queued request
 		cs.wake(number, lane, 0)
 		return
+	}
+	if len(cs.faults.absent) > 0 {
+		cs.notePresence(number)
 	}
 	if l.Open() == 0 {
 		l.Assign(cs.recorder.Now())

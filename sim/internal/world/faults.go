@@ -232,6 +232,7 @@ func (in *faultInjector) begin(i int, targets raft.ServerSet) {
 	f := in.Fault(i)
 	in.recorder.Next()
 	in.changed = in.recorder.Now()
+	in.clients.limitStartup()
 	spared := raft.ServerSet(0)
 	if in.damage.isLimited(f.Do) {
 		found := targets

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
 )
 
 // waits measures the intervals in which clients were waiting and none received a response. An
@@ -35,13 +36,45 @@ func (w *waits) end(now vtime.Time) {
 	w.ended, w.current = append(w.ended, w.current), vtime.Span{From: now, To: now}
 }
 
+// An absence is the state of a client whose wait says nothing about the cluster.
+type absence struct {
+	client uint32
+	// wasCutOff makes the absence last until the client's next attempt, because it may still be
+	// waiting for a message that it has lost.
+	wasCutOff bool
+}
+
+// updateAbsence is called for each client when the faults have changed.
+func (cs *clients) updateAbsence(number uint32) {
+	needsLeader := func(l client.Lane) bool { return l.Leaderless }
+	mayLinger := slices.Contains(cs.faults.absent, absence{number, true}) &&
+		!slices.ContainsFunc(cs.byNumber[number].Lanes, needsLeader)
+	cs.removeAbsence(number)
+	if isCutOff := cs.reachable(number) == 0 || mayLinger; isCutOff || cs.isStopped(number) {
+		cs.faults.absent = append(cs.faults.absent, absence{number, isCutOff})
+	}
+}
+
+// notePresence is called when a running client makes an attempt.
+func (cs *clients) notePresence(number uint32) {
+	if cs.reachable(number) != 0 {
+		cs.updateOutage()
+		cs.removeAbsence(number)
+	}
+}
+
+func (cs *clients) removeAbsence(number uint32) {
+	isOwn := func(a absence) bool { return a.client == number }
+	cs.faults.absent = slices.DeleteFunc(cs.faults.absent, isOwn)
+}
+
 // updateOutage updates the measurement of unavailability through the current time. It must be
 // called before a client starts or stops waiting. Once the clients have stopped, a lane without an
 // open request does not count as waiting. Neither does any lane of an absent client.
 func (cs *clients) updateOutage() {
 	open, leaderless := cs.open, cs.leaderless
-	for _, number := range cs.faults.absent {
-		lanes := cs.byNumber[number].Lanes
+	for _, a := range cs.faults.absent {
+		lanes := cs.byNumber[a.client].Lanes
 		for i := range lanes {
 			if lanes[i].Open() != 0 {
 				open--

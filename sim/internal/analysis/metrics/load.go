@@ -18,7 +18,8 @@ type Load struct {
 
 	ended       int
 	first, last vtime.Time // when the first request was sent, and when the last one ended
-	hasMore     bool       // the workload had requests left when the run ended
+	from        vtime.Time // the start of the window
+	elected     vtime.Time // the time of the last election
 	hasHealed   bool
 	healedAt    vtime.Time
 }
@@ -31,8 +32,13 @@ func (l *Load) Observe(r *record.Record) {
 	switch r.Kind {
 	case record.Invoked:
 		if l.Sent++; l.Sent == 1 {
-			l.first = r.At
+			l.first, l.from = r.At, r.At
+			if DueAt(r) < l.elected {
+				l.from = DueAt(r) // otherwise, the backlog of an outage would raise the throughput
+			}
 		}
+	case record.BecameLeader:
+		l.elected = r.At
 	case record.Returned:
 		l.ended, l.last = l.ended+1, r.At
 		if r.Outcome.Answered() && !l.hasHealed {
@@ -41,25 +47,25 @@ func (l *Load) Observe(r *record.Record) {
 	case record.Healed:
 		l.hasHealed, l.healedAt = true, r.At
 	case record.Finished:
-		l.Unsent, l.hasMore = int(r.Unsent), r.Count > 0
+		l.Unsent = int(r.Unsent)
 	}
 }
 
 // Window returns the time for which load was offered in a run that has lasted until now. It begins
-// when the first request is sent, and ends when the workload has no request left. Healing ends it
+// with the first request that is sent, and lasts until every due request has ended. Healing ends it
 // too, because a healed network has no limits.
 func (l *Load) Window(now vtime.Time) vtime.Duration {
 	if l.Sent == 0 {
 		return 0
 	}
 	end := l.last
-	if l.hasMore || l.ended < l.Sent {
+	if l.ended < l.Sent+l.Unsent {
 		end = now
 	}
 	if l.hasHealed {
 		end = min(end, l.healedAt)
 	}
-	return max(0, end.Sub(l.first))
+	return max(0, end.Sub(l.from))
 }
 
 // Throughput returns the rate of served requests in a window, in thousandths of a request per

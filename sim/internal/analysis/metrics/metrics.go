@@ -73,6 +73,7 @@ func (m *Meter) Observe(r *record.Record) {
 		m.load.Observe(r)
 	case record.BecameCandidate, record.BecameLeader: // a lone server skips the candidate state
 		m.terms[r.Term] = true
+		m.load.Observe(r)
 	}
 	if tracker.AffectsLeader(r) || m.leaders.CatchesUp(r) {
 		m.settle(r.At)
@@ -181,8 +182,8 @@ type Numbers struct {
 	// that falls on one of them is 0.
 	LatencyOfDue Latency
 
-	// The throughput is Served / Window. The window lasts from the sending of the first request
-	// until the workload has no request left, the cluster heals, or the run ends.
+	// The throughput is Served / Window. The window lasts from the first request that is sent
+	// until the last due request ends, the cluster heals, or the run ends.
 	Served int
 	Window vtime.Duration
 }

@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -87,7 +88,7 @@ func (r *reader) visit(n ast.Node) bool {
 			r.add(column, column, field{})
 		}
 	case *ast.FuncDecl:
-		if (n.Name.Name == "list" || n.Name.Name == "listMembership") && n.Recv != nil {
+		if slices.Contains(listMethods, n.Name.Name) && n.Recv != nil {
 			_, r.current = r.jsonType(n.Recv.List[0].Type)
 			for _, line := range n.Body.List {
 				if call, ok := line.(*ast.ExprStmt); ok && len(call.X.(*ast.CallExpr).Args) > 1 {
@@ -192,3 +193,6 @@ func jsonTypeOf(name string) string {
 	}
 	return "number"
 }
+
+// listMethods names the methods that declare the fields of a line.
+var listMethods = []string{"list", "listFault", "listMembership", "listUnhashed"}

@@ -164,13 +164,6 @@ func (r *recordLine) listFault(l *lineBuilder) {
 	l.field("bound_ns", r.Bound != 0, (*integer)(&r.Bound))
 }
 
-func (r *recordLine) listUnhashed(l *lineBuilder) {
-	// for "invoked", how long the request had been due; not part of the hash
-	l.field("waited_ns", r.Waited != 0, (*integer)(&r.Waited))
-	// for "finished", the number of requests that were due but never sent; not part of the hash
-	l.field("unsent", r.Unsent != 0, (*count)(&r.Unsent))
-}
-
 func (r *recordLine) listMembership(l *lineBuilder) {
 	// the voters, such as "n1 n2 n3", in the configuration of an entry, a snapshot, or a requested
 	// membership change
@@ -179,6 +172,13 @@ func (r *recordLine) listMembership(l *lineBuilder) {
 	l.field("outgoing", r.Membership.Outgoing != 0, (*servers)(&r.Membership.Outgoing))
 	// the servers that receive the log but do not vote
 	l.field("learners", r.Membership.Learners != 0, (*servers)(&r.Membership.Learners))
+}
+
+func (r *recordLine) listUnhashed(l *lineBuilder) {
+	// for "invoked", how long the request had been due; not part of the hash
+	l.field("waited_ns", r.Waited != 0, (*integer)(&r.Waited))
+	// for "finished", the number of requests that were due but never sent; not part of the hash
+	l.field("unsent", r.Unsent != 0, (*count)(&r.Unsent))
 }
 
 // A markerLine is a line that marks either a gap in the records or the end of the file.

@@ -210,16 +210,24 @@ func (r *Report) Summary() string {
 // redefinedNote returns sentences that name the metrics that were not compared, or "".
 func (r *Report) redefinedNote() string {
 	var names []string
-	for _, p := range r.Parts {
-		if len(p.Redefined) > len(names) { // each list begins with the shorter ones
-			names = p.Redefined
+	for _, m := range MetricNames() {
+		var in []string
+		for _, p := range r.Parts {
+			if slices.Contains(p.Redefined, m) {
+				in = append(in, p.Argument)
+			}
+		}
+		if len(in) == len(r.Parts) {
+			names = append(names, m)
+		} else if in != nil {
+			names = append(names, m+" (in "+strings.Join(in, ", ")+")")
 		}
 	}
 	if names == nil {
 		return ""
 	}
-	return " Not compared, because the baseline has other definitions of them: " +
-		strings.Join(names, ", ") + ". To compare them, use a newer baseline."
+	return " Not compared, because the baseline defines them differently: " +
+		strings.Join(names, ", ") + ". Until you use a newer baseline, -worse does not check them."
 }
 
 // listChanges describes the changes that satisfy match, grouped by metric. For each metric, it

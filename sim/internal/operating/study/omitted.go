@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
 )
@@ -28,17 +29,13 @@ func requestsOf(r *lab.Result) *requests {
 // omitted returns the fraction of the due requests that did not complete.
 func (q *requests) omitted() float64 { return float64(q.Due-q.Answered) / float64(max(q.Due, 1)) }
 
-// percentile returns the latency m over all due requests, or 0 if it is unknown. It also returns
-// the fraction of requests that may be slower than m.
-func (q *requests) percentile(m *Metric) (latency vtime.Duration, tail float64) {
-	switch m.Name {
-	case "p50":
-		return q.P50, 0.5
-	case "p99":
-		return q.P99, 0.01
-	}
-	return 0, 0
+// percentile returns the latency m over all due requests, or 0 if it is unknown.
+func (q *requests) percentile(m *Metric) vtime.Duration {
+	return map[string]vtime.Duration{"p50": q.P50, "p99": q.P99}[m.Name]
 }
+
+// tail returns the fraction of requests that may be slower than the latency m.
+func (m *Metric) tail() float64 { return map[string]float64{"p50": 0.5, "p99": 0.01}[m.Name] }
 
 func (m *Metric) isLatency() bool {
 	return m != nil && slices.Contains([]string{"p50", "p99", "longest"}, m.Name)
@@ -47,40 +44,49 @@ func (m *Metric) isLatency() bool {
 // hasLatency reports whether the run has a latency, and says what that omits.
 func (r *run) hasLatency() bool { return r.Requests != nil && r.Requests.Answered > 0 }
 
-// leadOver returns by how much the latency m of r is lower than that of other plus allowance. It
-// also returns the part of that lead which remains if the requests that only r omits are slow.
-func (r *run) leadOver(other *run, m *Metric, allowance float64) (apparent, certain float64) {
-	limit := other.Measures[m.index()] + allowance
-	apparent = limit - r.Measures[m.index()]
+// leadOver returns by how much the latency m of r is lower than that of other, if the requests that
+// only r omits are the slowest. If m falls on one of them, it is at least the client's timeout.
+func (r *run) leadOver(other *run, m *Metric, timeout vtime.Duration) float64 {
+	longest, _ := MetricNamed("longest")
+	limit, slowest := other.Measures[m.index()], r.Measures[longest.index()]
 	excess := r.Requests.omitted() - other.Requests.omitted()
-	own, tail := r.Requests.percentile(m)
-	switch others, _ := other.Requests.percentile(m); {
+	switch own := r.Requests.percentile(m); {
 	case excess <= 0:
-		certain = apparent
+		return limit - r.Measures[m.index()]
 	case own != 0:
-		certain = float64(others-own) + allowance
-	case excess <= tail*(1-other.Requests.omitted()):
-		longest, _ := MetricNamed("longest")
-		certain = max(0, limit-r.Measures[longest.index()])
+		return float64(other.Requests.percentile(m) - own)
+	case excess <= m.tail():
+		return max(0, limit-slowest)
 	}
-	return apparent, min(apparent, certain)
+	return limit - max(slowest, other.Measures[longest.index()], float64(timeout))
 }
 
-// leadsByOmission reports whether m is a latency, cell omits more requests than other, and that may
-// explain nearly all of its lead; see [run.leadOver].
+// leadsByOmission reports whether m is a latency, and cell seems better than other plus allowance
+// only because it omits significantly more requests.
 func (r *Report) leadsByOmission(cell, other int, m *Metric, allowance float64) bool {
 	if !m.isLatency() {
 		return false
 	}
-	var apparent, certain, excess float64
+	var apparent, remaining, spared float64
+	var excesses []float64
 	for _, runs := range r.runs {
 		if a, b := &runs[cell], &runs[other]; a.hasLatency() && b.hasLatency() {
-			seems, is := a.leadOver(b, m, allowance)
-			apparent, certain = apparent+seems, certain+is
-			excess += a.Requests.omitted() - b.Requests.omitted()
+			apparent += allowance + b.Measures[m.index()] - a.Measures[m.index()]
+			remaining += allowance + a.leadOver(b, m, r.Rows[cell].Scenario.Cluster.Client.Timeout)
+			excess := a.Requests.omitted() - b.Requests.omitted()
+			excesses = append(excesses, excess)
+			spared += float64(excess * float64(b.Requests.Due))
 		}
 	}
-	return excess > 0 && apparent > 0 && certain <= tolerance*apparent
+	if apparent <= 0 {
+		return false
+	}
+	// A setting with few requests may omit none by luck, which the interval below does not show.
+	const leastSpared = 5 // further requests that other would have omitted at the rate of cell
+	excess := stats.Mean(excesses, 1)
+	isConsistent := excess.Low() > 0 || slices.Min(excesses) > 0
+	omitsMore := isConsistent && (spared >= leastSpared || len(slices.Compact(excesses)) == 1)
+	return omitsMore && (excess.Mean > m.tail() || remaining <= tolerance*apparent)
 }
 
 // onlyLooksBest reports whether the best cell leads some eligible cell by omission.
@@ -104,8 +110,8 @@ func (r *Report) omissionNote() string {
 	if labels == nil {
 		return ""
 	}
-	return fmt.Sprintf("Excluded because the lower %s omits more requests, which did not "+
-		"complete: %s.", r.By.noun, joinLabels(labels, "and"))
+	return fmt.Sprintf("Excluded %s, whose %s is lower only because more requests did not "+
+		"complete.", joinLabels(labels, "and"), r.By.noun)
 }
 
 // p99Requests is the number of requests below which the p99 of a run is its maximum.
@@ -119,16 +125,16 @@ func (r *Report) warnings() (all []string) {
 	eligible := r.cellsWith(func(*run) bool { return true })
 	if r.cellsWith(isOld) > 0 {
 		return []string{"Warning: an older version measured these runs, with other definitions " +
-			"of latency, throughput, and the completion rate."}
+			"of latency, throughput, unavailability, and the completion rate."}
 	}
 	if (r.By.isLatency() || r.Then.isLatency()) && eligible > 0 && r.cellsWith(omits) == eligible {
 		all = append(all, "Warning: with every setting, the latency omits requests that did not "+
-			"complete. To include them, set workload.retry or a longer workload.timeout.")
+			"complete. The verdict of a single run says why.")
 	}
 	if (r.By.Name == "p99" || r.tieBreaker().Name == "p99") && r.cellsWith(isShort) > 0 {
 		all = append(all, fmt.Sprintf("Warning: some runs complete fewer than %d requests. The "+
-			"p99 of such a run is its maximum, which tends to be too low. Raise "+
-			"workload.requests_per_client.", p99Requests))
+			"p99 of such a run is its maximum, which tends to be too low. Use a longer load, which "+
+			"workload.requests_per_client and duration both limit.", p99Requests))
 	}
 	return all
 }

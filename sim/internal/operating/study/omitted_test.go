@@ -56,6 +56,8 @@ func TestRecommendationsUnderFaults(t *testing.T) {
 		{"timeouts", "throughput,p99", []string{stalls}, 1, -1, 0},
 		// The first setting omits 5%, which cannot explain its lower median.
 		{"timeouts", "p50", []string{`storage={fsync="1ms",tail={rate=0.05,by="2s"}},{fsync="5ms"}`}, 0, -1, 0},
+		// The first setting omits about 1%, so its p99 is known in only some runs.
+		{"timeouts", "p99", []string{`storage.tail={rate=0.012,by="2s"},{rate=0.05,by="55ms"}`}, 1, 0, 0},
 		// Both omit the same requests.
 		{"timeouts", "p99", []string{"storage.fsync=1ms,5ms"}, 0, -1, 1},
 		{"few", "p99", []string{"storage.fsync=1ms,40ms"}, 0, -1, 1},
@@ -67,6 +69,14 @@ func TestRecommendationsUnderFaults(t *testing.T) {
 			t.Errorf("%+v: %s", c, r.Summary())
 		}
 		golden.Printf(t, "%s by %s: %s %q", c.name, c.by, r.omissionNote(), r.warnings())
+	}
+}
+
+func TestRandomOmissionsExcludeNothing(t *testing.T) {
+	r := studyOf(t, figureCases+"dies.toml", "longest", "21-30", "storage.fsync=1ms,100ms", "fault=[]", "duration=3s",
+		"network.loss=0.002", "workload.think_time=10ms")
+	if r.choice != 0 {
+		t.Error(r.Summary())
 	}
 }
 

@@ -12,10 +12,14 @@ type Wait struct {
 	IsScripted bool
 	Index      int  // in the script
 	ForClient  bool // the client of a scripted request was busy or stopped at the time Due
+	IsSequel   bool // the client's previous request was due no earlier
 }
 
-func (w *Wait) setScripted(index int, at vtime.Time) {
-	w.IsScripted, w.Index, w.ForClient, w.Due = true, index, at < w.Due, at
+// noteScripted completes the wait of the client's next request in the script.
+func (c *Client) noteScripted(w *Wait) {
+	at := c.scripted().At
+	w.IsScripted, w.Index, w.ForClient, w.Due = true, c.next, at < w.Due, at
+	w.IsSequel, c.lastDue = at <= c.lastDue, at
 }
 
 // Assign notes that the lane's next request is due at the given time, unless it is due already.
