@@ -181,7 +181,6 @@ requests, servers, and settings, replaces random values with fixed ones, and sho
 
 If the case of a generated scenario such as stress stays long, shrink tries up to four other seeds
 in which raftkv/raft has the same failure. It then names both seeds. Confirm a fix on both runs.
-
 The result either fails with every seed or includes the seed that it needs. It starts with a comment
 that describes the failure, and spells out the defaults that it depends on. If the run violates only
 an internal invariant, shrink also prints a command that searches for the consequences of the bug.

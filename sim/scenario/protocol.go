@@ -57,6 +57,9 @@ var protocol = toml.ValueKind[string]{
 		known := guest.Names()
 		switch program, isElsewhere := externalCommand(name); {
 		case slices.Contains(known, name):
+		case name == "multipaxos":
+			return "", r.Refuse(n, "%s; to use %s, import _ %q", text.JoinOr(toml.Quoted(known)),
+				name, "raftkv/sim/guest/multipaxos")
 		case isElsewhere:
 			return "", r.Refuse(n, "%s; to use %s, run %s in the source tree",
 				text.JoinOr(toml.Quoted(known)), name, program)

@@ -213,8 +213,7 @@ func Read(in Input) (Resolved, error) {
 	}
 	r := toml.Reader{Top: toml.FormOf(schema).Members, Hint: otherShape, Into: &read}
 	root := r.Open(in.Name, in.Data)
-	var fixed []string
-	var setsDuration bool
+	fixed, setsDuration := []string(nil), false
 	if root.StringAt("package") != "" {
 		return fail("this file describes a whole server; use it as the protocol of a scenario, " +
 			"as in sim sweep stress -set protocol=FILE")
@@ -237,10 +236,7 @@ func Read(in Input) (Resolved, error) {
 		setsDuration = isChosen(&r, root, root.Child("duration"))
 		fitDuration(&r, root)
 		read.readDocument(&r, root)
-		checkSettle(&r, root)
-		checkBuiltInClients(&r, root)
-		checkRetransmit(&r, root.Child("network"))
-		checkWaits(&r, root.Child("raft").Child("waits"))
+		checkAcrossTables(&r, root)
 	}
 	if err := r.Err(); err != nil {
 		return Resolved{}, err
@@ -270,6 +266,13 @@ func Read(in Input) (Resolved, error) {
 	return Resolved{
 		Scenario: s, Study: read.study, Saved: read.saved, root: root, warnings: r.Warnings,
 	}, nil
+}
+
+func checkAcrossTables(r *toml.Reader, root *toml.Node) {
+	checkSettle(r, root)
+	checkBuiltInClients(r, root)
+	checkRetransmit(r, root.Child("network"))
+	checkWaits(r, root.Child("raft").Child("waits"))
 }
 
 func warnOfIneffectiveKeys(r *toml.Reader, root *toml.Node, s *Scenario) {

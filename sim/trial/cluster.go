@@ -37,8 +37,12 @@ import (
 type Cluster struct {
 	t       rapid.TB
 	run     *live.Cluster
-	stop    func() // ends the test or the test case after a violation
-	misused bool   // a call was invalid
+	stop    func()        // ends the test or the test case after a violation
+	group   *clusterGroup // nil in CheckCluster
+	failure string        // the result of finish
+	misused bool          // a call was invalid
+
+	hasPanicked bool // its property has failed with a panic
 }
 
 func call(method string, arguments ...any) live.Call {
@@ -58,6 +62,9 @@ func (c *Cluster) checkNames(made live.Call) {
 
 // check ends the test if a call has returned an error.
 func (c *Cluster) check(made live.Call, err error) {
+	if c.group != nil {
+		c.group.noteUse(c)
+	}
 	if errors.Is(err, live.ErrFailed) {
 		c.stop()
 	}
@@ -129,6 +136,9 @@ func (c *Cluster) do(made live.Call, client, request string, values ...string) l
 //	r := c.Send("c1", `append = "x", value = "1", via = "n2"`)
 //
 // A client has one request outstanding at a time, and queues the others.
+//
+// The request is TOML, in which "\xff" is the character U+00FF, so the verb %q does not preserve
+// arbitrary bytes. Write them as get = {bytes = 'k\xff'}.
 func (c *Cluster) Send(client, request string) *Request {
 	c.t.Helper()
 	made := call("Send", client, request)
@@ -178,7 +188,8 @@ func (c *Cluster) Restart(name string) {
 // Partition separates the named servers and clients from all other servers, until [Cluster.Heal].
 // A client that is not named still reaches every server. Earlier partitions stay in effect.
 //
-// A single name may also select a server as in [Cluster.Crash].
+// A single name may also select a server as in [Cluster.Crash]. With no name, or with those of all
+// servers, Partition has no effect.
 func (c *Cluster) Partition(names ...string) {
 	c.t.Helper()
 	made, group := call("Partition"), make([]string, len(names))
@@ -186,6 +197,10 @@ func (c *Cluster) Partition(names ...string) {
 		made.Arguments, group[i] = append(made.Arguments, name), toml.Quote(name)
 	}
 	c.checkNames(made)
+	if c.run.SeparatesNobody(names) {
+		c.check(made, c.run.Advance(made, vtime.Microsecond))
+		return
+	}
 	if len(names) == 1 && slices.Contains(selectors, names[0]) {
 		c.inject(made, `do = "isolate", node = `+group[0])
 		return
@@ -206,7 +221,11 @@ func (c *Cluster) Heal() {
 //
 //	c.Fault(`do = "slow_disk", node = "leader", by = "50ms", for = "1s"`)
 //
-// The fault begins now, unless it has the key when, which counts occurrences from now on.
+// The fault begins now, unless it has the key when, which counts occurrences from now on. To end
+// one fault before the others, give it the key for.
+//
+// A fault with when repeats the run from time 0, so the cost of many such calls is quadratic. The
+// same holds for the few faults that add a server, set pre_vote, stall a thread, or lose history.
 func (c *Cluster) Fault(fault string) {
 	c.t.Helper()
 	c.inject(call("Fault", fault), fault)
@@ -222,6 +241,26 @@ func (c *Cluster) Advance(d time.Duration) {
 	c.t.Helper()
 	made := call("Advance", d)
 	c.check(made, c.run.Advance(made, vtime.Duration(d)))
+}
+
+// AdvanceUntil runs the cluster until done returns true, but at most for the virtual time limit. It
+// calls done now and after each millisecond, and returns its last result.
+//
+//	if !c.AdvanceUntil(time.Second, func() bool { return c.Leader() != "" }) {
+//		t.Fatal("no leader")
+//	}
+func (c *Cluster) AdvanceUntil(limit time.Duration, done func() bool) bool {
+	c.t.Helper()
+	made := call("AdvanceUntil", limit)
+	isDone, err := c.run.AdvanceUntil(made, vtime.Duration(limit), done)
+	c.check(made, err)
+	return isDone
+}
+
+// Now returns the virtual time since the cluster started.
+func (c *Cluster) Now() time.Duration {
+	c.check(call("Now"), nil)
+	return time.Duration(c.run.Now())
 }
 
 // Leader returns the name of the running leader with the highest term, or "" if there is none. For
@@ -248,6 +287,10 @@ type Server struct {
 
 	Log   []raft.Entry      // the entries through LastIndex that have not been compacted
 	Store map[string]string // the keys and values of its state machine
+
+	// These fields name the servers of its latest configuration, which need not be committed.
+	// Outgoing holds the old voters of a joint configuration. A black box shows none of them.
+	Voters, Outgoing, Learners []string
 }
 
 // Server returns the state of a server such as "n2".

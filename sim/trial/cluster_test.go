@@ -1,11 +1,13 @@
 package trial_test
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -144,6 +146,63 @@ func TestClusterDoesNotWaitForever(t *testing.T) {
 	}
 	if _, outcome := r.Result(); outcome != record.OK {
 		t.Errorf("the put has the outcome %v", outcome)
+	}
+}
+
+func TestClusterShowsItsMembership(t *testing.T) {
+	c := trial.Set("num_nodes=3").NewCluster(t)
+	if c.AdvanceUntil(1500*time.Microsecond, func() bool { return false }) || c.Now() != 1500*time.Microsecond {
+		t.Fatalf("the wait has ended at %v", c.Now())
+	}
+	c.Fault(`do = "add_node"`)
+	for _, want := range []string{"[n1 n2 n3] [] [n4]", "[n1 n2 n3 n4] [n1 n2 n3] []", "[n1 n2 n3 n4] [] []"} {
+		if !c.AdvanceUntil(time.Second, func() bool {
+			s := c.Server("n1")
+			return fmt.Sprint(s.Voters, s.Outgoing, s.Learners) == want
+		}) {
+			t.Fatalf("n1 never has the configuration %s", want)
+		}
+	}
+	if _, outcome := c.Send("c1", `get = "a", via = "n4"`).Wait(); outcome != record.Rejected {
+		t.Errorf("the new follower returns %v", outcome)
+	}
+}
+
+func TestClusterAcceptsAnySubsetAndCleanups(t *testing.T) {
+	trial.Set("num_nodes=3").CheckCluster(t, func(t *rapid.T, c *trial.Cluster) {
+		t.Cleanup(c.Heal)
+		c.Partition()
+		c.Partition("n1", "n2", "n3")
+		c.Put("c1", "\xff", "1")
+		if value, outcome := c.Send("c1", `get = {bytes = '\xff'}`).Wait(); value != "1" {
+			t.Errorf("get returns %q, %v", value, outcome)
+		}
+	})
+}
+
+// TestClusterMemoryIsLinear uses long runs, because append allocates less per element of a short slice.
+func TestClusterMemoryIsLinear(t *testing.T) {
+	for name, call := range map[string]func(*trial.Cluster){
+		"write": func(c *trial.Cluster) { c.Write("c1", "k", "v") },
+		"fault": func(c *trial.Cluster) { c.Partition("n3"); c.Advance(10 * time.Millisecond); c.Heal() },
+	} {
+		allocated := func(calls int) uint64 {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			t.Run(name, func(t *testing.T) {
+				c := trial.Set("num_nodes=3").NewCluster(t)
+				for range calls {
+					call(c)
+				}
+			})
+			runtime.ReadMemStats(&after)
+			return after.TotalAlloc - before.TotalAlloc
+		}
+		few, many := allocated(3000), allocated(30_000)
+		t.Logf("%s: %d and %d bytes", name, few, many)
+		if many > 12*few {
+			t.Errorf("%s: ten times the calls allocate more than 12 times the memory", name)
+		}
 	}
 }
 

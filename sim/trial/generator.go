@@ -47,6 +47,8 @@ type Generator struct {
 	scenarios *generator.Generator
 	runs      map[string]*verifiedResult // keyed by scenario file; shrinking repeats many runs
 	failed    *scenario.Scenario         // scenario of the test case that failed the test
+	saved     *savedScenarios
+	passed    totals
 }
 
 // runsMax limits the cache of runs.
@@ -68,8 +70,8 @@ func NewGenerator(t *testing.T) *Generator {
 // settings fail the test.
 //
 // Like [Run], NewGenerator first replays the scenarios that the test has saved, and ends the test
-// if one of them fails. These replays apply the simulator's checks, but not the assertions of the
-// property.
+// if one of them fails. These replays apply the simulator's checks. [Generator.Draw] then passes
+// the scenarios to the property too.
 func (settings Settings) NewGenerator(t *testing.T) *Generator {
 	t.Helper()
 	scenarios, err := generator.New(settings.parse(t)...)
@@ -77,12 +79,21 @@ func (settings Settings) NewGenerator(t *testing.T) *Generator {
 		t.Fatal(err)
 	}
 	scenarios.Linearizable = true
-	find(t, builtin.Stress, settings.parse(t)...) // for its warnings and inputs
+	stress := find(t, builtin.Stress, settings.parse(t)...) // also for its warnings and inputs
 	if !failureDirOf(t).run(t) {
 		t.FailNow()
 	}
 	g := &Generator{t: t, scenarios: scenarios, runs: map[string]*verifiedResult{}}
-	t.Cleanup(g.saveFailure)
+	g.saved = loadSavedScenarios(t, scenarios)
+	t.Cleanup(func() {
+		t.Helper()
+		if !g.saved.report(t, g.failed != nil) {
+			g.saveFailure()
+		}
+		if !t.Failed() {
+			g.passed.log(t, stress.Scenario)
+		}
+	})
 	return g
 }
 
@@ -103,14 +114,22 @@ func (settings Settings) parse(t *testing.T) []scenario.Assignment {
 // comes from the same space as the runs of [Stress]. It contains no operator errors, so every
 // correct implementation passes it. Its history is linearizable, because it has no stale reads and
 // forces no new cluster, unless the settings ask for that.
+//
+// In some early test cases, the first call of Draw returns a scenario that the test has saved, if
+// it matches the settings. Unlike rapid's fail files, these survive changes of the generator. Their
+// faults and ranges are already sampled, so they have no nemesis.
 func (g *Generator) Draw(t *rapid.T) *scenario.Scenario {
 	t.Helper()
 	if t.Name() != g.t.Name() {
 		t.Fatalf("the generator was created in %s; call NewGenerator in %s", g.t.Name(), t.Name())
 	}
-	s, _ := g.scenarios.Draw(t)
+	isFirst := g.saved.beginCase(t)
+	s, text := g.scenarios.Draw(t)
 	if s.Seed == nil {
 		s = s.Seeded(rapid.Uint64Range(1, seedMax).Draw(t, "seed"))
+	}
+	if isFirst {
+		s = g.saved.substitute(t, s, fmt.Sprint(text, *s.Seed))
 	}
 	g.watch(t, s)
 	return s
@@ -127,6 +146,7 @@ func (g *Generator) Run(t *rapid.T, s *scenario.Scenario) lab.Result {
 		t.Log(r.report("", "")) // rapid would print the message of Fatal twice
 		t.Fatal(summary(r))
 	}
+	g.passed.add(&r.Result)
 	return r.Result
 }
 
@@ -141,9 +161,11 @@ func (g *Generator) History(t *rapid.T, s *scenario.Scenario) []record.Operation
 	requireSeed(t, s)
 	g.watch(t, s)
 	history := record.NewTail(math.MaxInt)
-	if r := new(timelimit.Lab).Run(s, *s.Seed, history.Observe); r.Stuck != "" {
+	r := new(timelimit.Lab).Run(s, *s.Seed, history.Observe)
+	if r.Stuck != "" {
 		t.Fatal("the run hangs: " + r.Stuck)
 	}
+	g.passed.add(&r)
 	return history.Operations()
 }
 

@@ -35,7 +35,7 @@ func readInput(t *testing.T, in scenario.Input) scenario.Resolved {
 		t.Fatal(err)
 	}
 	for _, w := range toml.WarningsOf(s) {
-		t.Log("warning:", w)
+		stateOf(t).warn(t, w.String())
 	}
 	if s.RunsModule() {
 		track(s.Cluster.Server.Protocol)

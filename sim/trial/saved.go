@@ -8,11 +8,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
+	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/world/client"
@@ -40,32 +40,58 @@ func failureDirOf(t *testing.T) failureDir {
 
 func isSeparator(c rune) bool { return c < utf8.RuneSelf && os.IsPathSeparator(uint8(c)) }
 
-// run replays each saved run in a subtest, and reports whether all of them pass.
-func (f failureDir) run(t *testing.T) (passed bool) {
+// paths returns the files of the saved runs.
+func (f failureDir) paths(t *testing.T) (all []string) {
 	t.Helper()
+	if isFuzzing() {
+		return nil
+	}
 	files, err := os.ReadDir(string(f))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.Fatal(err)
 	}
-	files = slices.DeleteFunc(files, func(file fs.DirEntry) bool {
-		return !strings.HasSuffix(file.Name(), extension)
-	})
-	passed = true
 	for _, file := range files {
-		passed = t.Run(strings.TrimSuffix(file.Name(), extension), func(t *testing.T) {
-			t.Helper()
-			path := filepath.Join(string(f), file.Name())
-			s := find(t, path)
-			switch {
-			case s.Seed == nil && s.Saved.Failure == "":
-				t.Fatalf("%s has no seed; add a line such as seed = 42", path)
-			case s.Seed == nil:
-				s.Scenario = s.Seeded(1) // a shrunk case that does not depend on its seed
-			}
-			f.recheck(t, s, path, budgetFor(len(files)))
-		}) && passed
+		if strings.HasSuffix(file.Name(), extension) {
+			all = append(all, filepath.Join(string(f), file.Name()))
+		}
+	}
+	return all
+}
+
+// run replays each saved run in a subtest, unless t has done so before, and reports whether all of
+// them pass.
+func (f failureDir) run(t *testing.T) (passed bool) {
+	t.Helper()
+	paths, replayed := f.paths(t), &stateOf(t).replayed
+	passed = true
+	for _, path := range paths {
+		result, isKnown := replayed.Load(path)
+		if !isKnown {
+			result = t.Run(strings.TrimSuffix(filepath.Base(path), extension), func(t *testing.T) {
+				t.Helper()
+				f.replay(t, path, budgetFor(len(paths)))
+			})
+			replayed.Store(path, result)
+		}
+		passed = passed && result.(bool)
 	}
 	return passed
+}
+
+func (f failureDir) replay(t *testing.T, path string, budget replay.Budget) {
+	t.Helper()
+	s := find(t, path)
+	switch {
+	case s.Seed == nil && s.Saved.Failure == "":
+		t.Fatalf("%s has no seed; add a line such as seed = 42", path)
+	case s.Seed == nil:
+		s.Scenario = s.Seeded(1) // a shrunk case that does not depend on its seed
+	}
+	f.recheck(t, s, path, budget)
+	if t.Failed() {
+		t.Log("This saved run has its own settings, requests, and faults, not the test's.\n" +
+			"If it no longer applies, delete " + path)
+	}
 }
 
 // save writes the run r of scenario s to a file and returns its path, or "" after an error. It
@@ -81,8 +107,20 @@ func (f failureDir) saveWith(
 	t testing.TB, comment string, s *scenario.Scenario, r *lab.Result,
 ) (path string) {
 	t.Helper()
+	path, err := f.write(comment, s, r)
+	if err != nil {
+		t.Errorf("cannot save the run: %v", err)
+	}
+	return path
+}
+
+// write implements saveWith. It writes nothing while fuzzing.
+func (f failureDir) write(comment string, s *scenario.Scenario, r *lab.Result) (string, error) {
+	if isFuzzing() {
+		return "", nil
+	}
 	name := fmt.Sprintf("%s-%d", s.Name, r.Seed)
-	path = filepath.Join(string(f), name+extension)
+	path := filepath.Join(string(f), name+extension)
 	for n := 2; holdsOther(path, s.Seeded(r.Seed)); n++ {
 		path = filepath.Join(string(f), fmt.Sprintf("%s-%d%s", name, n, extension))
 	}
@@ -94,10 +132,9 @@ func (f failureDir) saveWith(
 		})
 	}
 	if err != nil {
-		t.Errorf("cannot save the run: %v", err)
-		return ""
+		return "", err
 	}
-	return path
+	return path, nil
 }
 
 // holdsOther reports whether the file at path holds something other than a saved run of s. It

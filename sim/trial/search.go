@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/batch/timelimit"
@@ -78,11 +79,18 @@ type totals struct {
 	known        caveat.Known
 	knownRuns    uint64 // runs with only known failures
 	hasPass      bool   // a run has passed, and was not idle
+
+	hasAnswer bool            // a request has completed
+	marks     coverage.Counts // the sum over all runs
 }
 
 func (t *totals) add(r *lab.Result) {
 	t.runs++
 	t.events += r.Events
+	t.hasAnswer = t.hasAnswer || r.Ops.Answered() > 0
+	for i, count := range r.Marks {
+		t.marks[i] += count
+	}
 	if len(r.Excused) > 0 {
 		t.excused++
 	}
@@ -111,6 +119,14 @@ func (t *totals) log(test *testing.T, s *scenario.Scenario) {
 // summary describes what the runs have done besides passing, or returns "".
 func (t *totals) summary(s *scenario.Scenario) string {
 	entries := append(t.known.Entries(), t.caveats.Entries(t.runs)...)
+	// The requests of whole servers, which a program of theirs may send, have their own entries.
+	if t.runs > 0 && !t.hasAnswer && claims.Named(s.Cluster.Server.Protocol) == nil {
+		entries.Add("empty", "no request was answered in any run")
+	}
+	if unseen := t.marks.Unseen(s.Expect.Sometimes); t.runs > 0 && len(unseen) > 0 {
+		entries.Add("not covered", strings.Join(coverage.Names(unseen), " ")+
+			", which expect.sometimes lists. A sweep would fail; this test only logs it.")
+	}
 	if t.excused > 0 {
 		entries.Add("not required", text.Count(t.excused, "run")+
 			" could not be expected to meet a check")

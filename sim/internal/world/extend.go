@@ -1,8 +1,6 @@
 package world
 
 import (
-	"slices"
-
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -21,7 +19,7 @@ func (w *World) AddFault(f fault.Fault) bool {
 	}
 	i := len(w.config.Faults)
 	f = f.Drawn(faultStream(w.seed, i))
-	w.config.Faults = append(slices.Clip(w.config.Faults), f) // the caller of Reset owns the array
+	w.config.Faults = append(w.config.Faults, f)
 	w.faults.Add(f)
 	w.faults.schedule(i)
 	return true
@@ -39,7 +37,7 @@ func (w *World) AddRequest(r client.Scripted) {
 	cs := &w.clients
 	c := &cs.byNumber[r.Client]
 	isIdle := c.Remaining() == 0 && c.Lanes[0].Open() == 0
-	w.config.Client.Script = append(slices.Clip(w.config.Client.Script), r)
+	w.config.Client.Script = append(w.config.Client.Script, r)
 	for number := range cs.byNumber {
 		cs.byNumber[number].OnScripted(&r)
 	}

@@ -49,6 +49,8 @@
 package world
 
 import (
+	"slices"
+
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/system/watchdog"
@@ -125,6 +127,9 @@ type driver interface {
 // runs, except for oversized buffers.
 func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.config, w.seed = config.Of(seed), seed
+	// The caller owns these arrays, so AddFault and AddRequest must not extend them in place.
+	w.config.Faults = slices.Clip(w.config.Faults)
+	w.config.Client.Script = slices.Clip(w.config.Client.Script)
 	w.config.Client.ReadsAnywhere = w.StaleReads()
 	if client.Uses(&w.config.Client, (*operation.Row).IsModifier) {
 		server.RecordFullValues(&w.config.Server)

@@ -47,6 +47,7 @@ type Cluster struct {
 	run         capture.Run // of walk
 	now         vtime.Time
 	isRepeating bool // the records of the run have been observed before
+	isSuspended bool // see [Cluster.Suspend]
 
 	failed     bool
 	isFinished bool
@@ -78,6 +79,9 @@ func (f *Factory) Start(seed uint64) *Cluster {
 func (c *Cluster) start(s *scenario.Scenario) {
 	f := c.factory
 	f.Close()
+	if f.lab == nil {
+		f.lab = f.newLab()
+	}
 	c.walk = f.lab.Walk(s, *s.Seed, c.observe)
 	c.run = capture.RunOf(c.walk)
 	f.current = c
@@ -120,7 +124,7 @@ func (c *Cluster) recoverStuck() {
 	case nil:
 	case watchdog.Stuck:
 		c.failed, c.stuck = true, string(value)
-		c.factory.lab, c.factory.current = newLab(), nil
+		c.factory.lab, c.factory.current = nil, nil
 	default:
 		panic(value)
 	}
@@ -129,7 +133,7 @@ func (c *Cluster) recoverStuck() {
 // repeat replaces the run with one of s, which must have the same records until now.
 func (c *Cluster) repeat(s *scenario.Scenario) {
 	want := *c.run.Hash
-	c.isRepeating = true
+	c.isRepeating, c.isSuspended = true, false
 	c.start(s)
 	c.isRepeating = false
 	if c.stuck == "" && *c.run.Hash != want {
@@ -137,8 +141,24 @@ func (c *Cluster) repeat(s *scenario.Scenario) {
 	}
 }
 
+// Suspend releases the memory of the run and of the factory's lab. The next call repeats the run.
+func (c *Cluster) Suspend() {
+	if f := c.factory; f.current == c {
+		f.Close()
+		clear(f.parsed)
+		f.lab, c.walk, c.run = nil, nil, capture.Run{Hash: new(*c.run.Hash)}
+		c.isSuspended = !c.isFinished
+	}
+}
+
+// HasFailed reports whether a call has returned [ErrFailed].
+func (c *Cluster) HasFailed() bool { return c.failed }
+
 // Err returns nil if the cluster accepts calls.
 func (c *Cluster) Err() error {
+	if c.isSuspended {
+		c.repeat(c.scenario)
+	}
 	switch {
 	case c.isFinished || c.factory.current != c && c.stuck == "":
 		return errors.New("the cluster is used after the end of its test")
@@ -160,7 +180,7 @@ func (c *Cluster) canAdvance(d vtime.Duration) error {
 // [Factory.request] allows. One of the values replaces its key value, and two replace old_value and
 // value.
 func (c *Cluster) Send(call Call, clientName, request string, values ...string) (*Request, error) {
-	added, err := c.factory.request(clientName, request, values)
+	added, err := c.factory.request(c.joins, clientName, request, values)
 	if err = errors.Join(err, c.canAdvance(tick)); err != nil {
 		return nil, err
 	}
@@ -243,6 +263,50 @@ func (c *Cluster) Advance(call Call, d vtime.Duration) error {
 	return c.Err()
 }
 
+// AdvanceUntil runs the cluster in steps of a millisecond until done returns true or limit has
+// passed, and returns the last result of done. That function may make calls too.
+func (c *Cluster) AdvanceUntil(call Call, limit vtime.Duration, done func() bool) (bool, error) {
+	if err := c.canAdvance(limit); err != nil {
+		return false, err
+	}
+	c.note(call, nil)
+	for end := c.now.Add(limit); !done(); {
+		if err := c.Err(); err != nil || c.now >= end {
+			return false, err
+		}
+		c.runUntil(min(c.now.Add(vtime.Millisecond), end))
+		if c.failed {
+			return false, ErrFailed
+		}
+	}
+	return true, nil
+}
+
+// Now returns the virtual time.
+func (c *Cluster) Now() vtime.Time { return c.now }
+
+// SeparatesNobody reports whether a partition would have no effect, because its group is empty or
+// has every server. It returns false if the group has an unknown name.
+func (c *Cluster) SeparatesNobody(group []string) bool {
+	config, rest := &c.scenario.Cluster, map[string]bool{}
+	if len(group) < config.Servers {
+		return len(group) == 0
+	}
+	for _, name := range group {
+		rest[name] = true
+	}
+	for id := range raft.ServerID(config.Identities()) {
+		if !rest[(id + 1).String()] {
+			return false
+		}
+		delete(rest, (id + 1).String())
+	}
+	for number := range config.Clients {
+		delete(rest, record.ClientName(number+1))
+	}
+	return len(rest) == 0
+}
+
 // Leader returns the name of the running leader with the highest term, or "".
 func (c *Cluster) Leader() (string, error) {
 	if err := c.Err(); err != nil || c.run.World.Leader() == raft.None {
@@ -277,7 +341,7 @@ func healAfter(s *scenario.Scenario, d vtime.Duration) {
 	s.Cluster.Duration, s.Cluster.UntilLeader, s.Cluster.MinDuration = d, true, d+tick
 }
 
-// Finish runs [Cluster.Scenario] to its end, and returns a result without hints. The cluster then
+// Finish runs [Cluster.Scenario] to its end, and returns the result. The cluster then
 // accepts no more calls.
 func (c *Cluster) Finish() lab.Result {
 	s := c.Scenario()

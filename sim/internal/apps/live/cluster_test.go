@@ -189,7 +189,19 @@ func (r caller) call(c *Cluster) error {
 			`do = "crash", for = "50ms", node = `+r.client()))
 	}
 	delays := []vtime.Duration{0, 1, 999, 1000, 5000, 50_000, 300_000}
-	return c.Advance(Call{}, delays[r.IntN(len(delays))]*vtime.Microsecond)
+	delay := delays[r.IntN(len(delays))] * vtime.Microsecond
+	switch r.IntN(8) {
+	case 0, 1:
+		_, err := c.AdvanceUntil(Call{}, delay, func() bool {
+			leader, _ := c.Leader()
+			s, _ := c.Server(leader)
+			return len(s.Voters) > 0 && s.Commit == s.LastIndex
+		})
+		return err
+	case 2:
+		c.Suspend()
+	}
+	return c.Advance(Call{}, delay)
 }
 
 const callsPerSequence = 30

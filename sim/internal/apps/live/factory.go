@@ -21,12 +21,15 @@ import (
 type Factory struct {
 	// Sink, if not nil, receives the records of each cluster as its calls produce them.
 	Sink record.Sink
+	// Warn, if not nil, receives the warnings about a call.
+	Warn func(string)
 
-	input   scenario.Input
-	base    *scenario.Scenario
-	parsed  map[string]*world.Config // by the text of a call
-	lab     *lab.Lab
-	current *Cluster // the cluster whose run is in lab, or nil
+	input    scenario.Input
+	base     *scenario.Scenario
+	parsed   map[string]*world.Config // by the text of a call
+	warnings []toml.Mistake           // about the settings
+	lab      *lab.Lab                 // nil until it is needed
+	current  *Cluster                 // the cluster whose run is in lab, or nil
 }
 
 // parsedMax limits the cache of parsed calls.
@@ -45,7 +48,7 @@ func Input(set []scenario.Assignment) scenario.Input {
 
 // New returns a factory of clusters with the given settings.
 func New(set []scenario.Assignment) (*Factory, error) {
-	f := &Factory{input: Input(set), parsed: map[string]*world.Config{}, lab: newLab()}
+	f := &Factory{input: Input(set), parsed: map[string]*world.Config{}}
 	s, err := scenario.Read(f.input)
 	if err != nil {
 		return nil, err
@@ -69,11 +72,13 @@ func New(set []scenario.Assignment) (*Factory, error) {
 	// earlier records.
 	*client.Weight(&workload.Mix, record.Append) = 1
 	healAfter(s.Scenario, durationMax)
-	f.base = s.Scenario
+	f.base, f.warnings = s.Scenario, toml.WarningsOf(s)
 	return f, nil
 }
 
-func newLab() *lab.Lab { return &lab.Lab{Unread: lab.Unread{Marks: true}} }
+func (f *Factory) newLab() *lab.Lab {
+	return &lab.Lab{Unread: lab.Unread{Marks: len(f.base.Expect.Sometimes) == 0, Patterns: true}}
+}
 
 // Close releases the servers of the current cluster, which accepts no more calls.
 func (f *Factory) Close() {
@@ -120,10 +125,12 @@ var keyKind = toml.Data(client.MaxKeySize)
 
 // request parses a request, which has the keys of [[workload.script]] other than at, client,
 // expect, and expect_value. The values replace those in the text, so that a test with many
-// different values need not parse each request.
-func (f *Factory) request(clientName, keys string, values []string) (client.Scripted, error) {
+// different values need not parse each request. The argument earlier is as for [Factory.fault].
+func (f *Factory) request(
+	earlier, clientName, keys string, values []string,
+) (client.Scripted, error) {
 	table := fmt.Sprintf(`{at = "0s", client = %s, %s}`, toml.Quote(clientName), keys)
-	config, err := f.parse("workload.script = ["+table+"]", keys,
+	config, err := f.parse("fault = ["+earlier+"]\nworkload.script = ["+table+"]", keys,
 		"at", "client", "expect", "expect_value")
 	if err != nil {
 		return client.Scripted{}, err
@@ -176,6 +183,12 @@ func (f *Factory) parse(document, keys string, reserved ...string) (*world.Confi
 	s, err := scenario.Read(in)
 	if err != nil {
 		return nil, withoutPositions(err)
+	}
+	for _, w := range toml.WarningsOf(s) {
+		isOld := func(old toml.Mistake) bool { return old.Text == w.Text }
+		if f.Warn != nil && !slices.ContainsFunc(f.warnings, isOld) {
+			f.Warn(w.Text)
+		}
 	}
 	if len(f.parsed) == parsedMax {
 		clear(f.parsed)

@@ -1,12 +1,14 @@
 package zoo
 
 import (
+	"bytes"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -88,7 +90,8 @@ func (p Program) checkShrunk(t *testing.T, run string) {
 		for _, seed := range seeds {
 			var r struct{ Status lab.Status }
 			output, _ := p.command(t.Context(), "run", file, "-json", "-seed", fmt.Sprint(seed)).Output()
-			if json.Unmarshal(output, &r); r.Status != lab.Violated {
+			json.Unmarshal(output, &r)
+			if r.Status != lab.Violated {
 				t.Fatalf("%s %v: with the bug, seed %d has the status %q:\n%s", run, budget, seed, r.Status, text)
 			}
 			if r := new(lab.Lab).Run(s, seed, nil); r.Status != lab.Pass {
@@ -96,5 +99,22 @@ func (p Program) checkShrunk(t *testing.T, run string) {
 					r.Violation, text)
 			}
 		}
+	}
+}
+
+// TestALongCaseComesFromAnotherSeed has a run whose own case has over 100 lines.
+func TestALongCaseComesFromAnotherSeed(t *testing.T) {
+	deeptest.Only(t, "it shrinks several runs")
+	bugs, _ := loadZoo(t)
+	p := built(t, &bugs[slices.IndexFunc(bugs, func(b Bug) bool { return b.Name == "whole-again-unnoticed" })])
+	saved := filepath.Join(t.TempDir(), "run")
+	if p.command(t.Context(), "stress@70257", "-q", "-out", saved).Run() == nil {
+		t.Fatal("the run passes")
+	}
+	text, err := p.command(t.Context(), "shrink", saved, "-q").Output()
+	s, _ := scenario.Parse("case.toml", text)
+	seeds := regexp.MustCompile(`seed[\s#]+(7\d{4})`).FindAllSubmatch(text, -1)
+	if err != nil || bytes.Count(s.Short(), []byte("\n")) > 40 || len(seeds) != 2 {
+		t.Errorf("want a short case that names two seeds; got %v:\n%s", err, text)
 	}
 }

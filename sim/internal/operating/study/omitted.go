@@ -133,8 +133,8 @@ func (r *Report) warnings() (all []string) {
 	}
 	if (r.By.Name == "p99" || r.tieBreaker().Name == "p99") && r.cellsWith(isShort) > 0 {
 		all = append(all, fmt.Sprintf("Warning: some runs complete fewer than %d requests. The "+
-			"p99 of such a run is its maximum, which tends to be too low. Use a longer load, which "+
-			"workload.requests_per_client and duration both limit.", p99Requests))
+			"p99 of such a run is its maximum, which tends to be too low. Use a longer load, "+
+			"which workload.requests_per_client and duration both limit.", p99Requests))
 	}
 	return all
 }

@@ -13,6 +13,7 @@ type Copy struct {
 	Term, Commit, Applied, LastIndex uint64
 	Log                              []raft.Entry
 	Store                            map[string]string
+	Voters, Outgoing, Learners       []string
 }
 
 // CopyOf returns a copy of the state of a server that runs the given protocol.
@@ -21,6 +22,8 @@ func CopyOf(w *world.World, id raft.ServerID, protocol string) Copy {
 	c := Copy{
 		State: v.State, Role: v.Role,
 		Term: v.Term, Commit: v.Commit, Applied: v.Applied, LastIndex: v.Last.Index,
+		Voters: v.Configuration.Voters.list(), Outgoing: v.Configuration.Outgoing.list(),
+		Learners: v.Configuration.Learners.list(),
 	}
 	if !s.IsBlackBox() {
 		log := logOf(s)

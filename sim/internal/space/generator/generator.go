@@ -21,8 +21,9 @@ type Generator struct {
 	// not linearizable, unless the settings ask for them.
 	Linearizable bool
 
-	template *scenario.Scenario
-	seed     *uint64 // from the settings
+	template scenario.Resolved
+	settings []scenario.Assignment // without the seed
+	seed     *uint64               // from the settings
 }
 
 // New returns a generator whose scenarios all have the given settings. It returns an error if the
@@ -40,7 +41,7 @@ func New(settings ...scenario.Assignment) (*Generator, error) {
 		return a.Key == "seed" || a.Key == "generate" // either would leave a single scenario
 	})
 	template, err := scenario.Read(in)
-	return &Generator{template: template.Scenario, seed: seeded.Seed}, err
+	return &Generator{template: template, settings: in.Set, seed: seeded.Seed}, err
 }
 
 // Draw draws a scenario, which has a seed only if the settings give one. It also returns the text
