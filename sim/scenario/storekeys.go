@@ -98,7 +98,7 @@ func readKeys(r *toml.Reader, n *toml.Node) (list []string, valid bool) {
 		} else if seen[v] {
 			valid = r.Reject(c, "duplicate key")
 		}
-		seen[v] = true
+		seen[v] = seen[v] || ok // a key that could not be read is not the empty key
 		list = append(list, v)
 	}
 	return list, valid

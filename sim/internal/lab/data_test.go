@@ -12,6 +12,7 @@ import (
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
+	"raftkv/sim/scenario"
 )
 
 // TestOversizedRequests checks that an oversized request is rejected, changes nothing, and leaves its session usable.
@@ -143,5 +144,15 @@ script = [
 ]`)
 	if got := s.Digest(); got != 0x2fd355b4b065e8e8 {
 		t.Errorf("digest %#x", got)
+	}
+}
+
+func TestBinaryKeysAllowAnOverride(t *testing.T) {
+	_, err := scenario.Read(scenario.Input{
+		Data: []byte(`workload = {keys = [{bytes = '\x80'}, ""], timeout = "1s"}`),
+		Set:  []scenario.Assignment{{Key: "workload.timeout", Value: "2s"}},
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }
