@@ -179,11 +179,11 @@ Shrink reduces a failing run to a minimal scenario that violates the same check 
 trace record. RUN is the directory of a saved run, or SCENARIO@SEED. Shrink removes faults,
 requests, servers, and settings, replaces random values with fixed ones, and shortens durations.
 
-If the case of a generated scenario such as stress stays long, shrink tries up to four other seeds
-in which raftkv/raft has the same failure. It then names both seeds. Confirm a fix on both runs.
 The result either fails with every seed or includes the seed that it needs. It starts with a comment
 that describes the failure, and spells out the defaults that it depends on. If the run violates only
 an internal invariant, shrink also prints a command that searches for the consequences of the bug.
+If a run of stress on raftkv/raft does not shrink to a short case, shrink tries up to four other
+seeds with the same failure. The case then names both seeds; confirm a fix on both runs.
 
 If the run violates no check, but a scripted request gets a wrong result, shrink keeps the script
 and that result, and reduces the rest.

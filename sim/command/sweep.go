@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/results"
@@ -190,7 +191,9 @@ func (w *sweepRunner) addSubjects(
 				return err
 			}
 		}
-		p.Subjects = append(p.Subjects, sweep.NewSubject(s.Scenario, name, formatSet(set)))
+		subject := sweep.NewSubject(s.Scenario, name, formatSet(set))
+		subject.Inspects = cmp.Or(s.Expect.Check, s.Saved.Failure) == check.ValidState.String()
+		p.Subjects = append(p.Subjects, subject)
 	}
 	return p.Check()
 }

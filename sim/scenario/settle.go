@@ -7,6 +7,7 @@ import (
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/server"
 )
 
 const autoWord = "auto"
@@ -70,9 +71,17 @@ func checkSettle(r *toml.Reader, root *toml.Node) {
 	if node == nil || len(r.Errors) > 0 || c.Settle <= 0 {
 		return
 	}
-	if bound := c.SettleBound(); c.Settle < bound {
+	// Released files do not allow for the time that stale reads need to find a healed server.
+	released := *c
+	if released.Server.Reads == server.ReadStale {
+		released.Server.Reads = server.ReadLog
+	}
+	switch bound := c.SettleBound(); {
+	case c.Settle < released.SettleBound():
 		r.Refuse(node, "at least %s, the time that a correct cluster may need with these "+
 			"timeouts and latencies", bound)
+	case c.Settle < bound && isChosen(r, root, node):
+		r.Warnf(node.ValueAt, "with stale reads, a correct cluster may need a settle of %s", bound)
 	}
 }
 

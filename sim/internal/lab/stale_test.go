@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -100,5 +101,11 @@ func TestStaleReadsMaySearchForAHealedServer(t *testing.T) {
 		workload = {retry = "50ms", timeout = "10s", think_time = "100ms", requests_per_client = 20}`)
 	if r := new(Lab).Run(s, 82, nil); r.Status != Pass || r.Simulated < 50*vtime.Second {
 		t.Errorf("got %v after %v, want a pass after at least five timeouts", r.Status, r.Simulated)
+	}
+}
+
+func TestStaleReadsAcceptAReleasedSettle(t *testing.T) {
+	if got := toml.WarningsOf(figureCase(t, "default", "raft.reads=stale", "settle=20s")); len(got) != 1 {
+		t.Errorf("got %v, want one warning", got)
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // The length of a case depends less on its bug than on its run. A run that needs a rare coincidence
-// stays long however much is spent on it, whereas another one with the same failure shrinks
+// gives a long case however much is spent on it, whereas another one with the same failure shrinks
 // quickly.
 
 // These limits are in events, and apply with a budget of up to [DefaultEvents]. They grow with a
@@ -73,7 +73,7 @@ func (c *Case) OtherSeedNote() string {
 	if c.OtherSeed == nil {
 		return ""
 	}
-	return fmt.Sprintf("That run stayed long, so this case comes from seed %d, which fails in the "+
-		"same way. Its bug may still be another one, so confirm a fix on the original run too.",
-		*c.OtherSeed)
+	return fmt.Sprintf("That run did not shrink to a short case, so this one comes from seed %d, "+
+		"which fails in the same way. It may have a different cause, so confirm a fix on the "+
+		"original run too.", *c.OtherSeed)
 }

@@ -46,6 +46,19 @@ func TestACaseFailsUntilItsBugIsFixed(t *testing.T) {
 	}
 }
 
+// TestACaseIsItsFile has an open loop, whose gaps change with the number of clients.
+func TestACaseIsItsFile(t *testing.T) {
+	s := parsed(t, strings.Replace(staleReads, `think_time = "50ms"`, "arrivals.rate = 50", 1))
+	c, _ := Shrink(s, 2, Options{Events: 1})
+	h := newShrinker(s, Options{Events: DefaultEvents})
+	h.first, h.best, h.seeds, h.seedEvents = c, c, 10, DefaultEvents
+	h.fewerClients()
+	got, read := h.best.Scenario, parsed(t, string(h.best.TOML("a test", 100)))
+	if got.Cluster.Clients >= 3 || h.lab.Run(got, 1, nil).Hash != h.lab.Run(read, 1, nil).Hash {
+		t.Errorf("want fewer clients, and the same run from the file:\n%s", got.Short())
+	}
+}
+
 func TestALongScriptShrinksInFewEvents(t *testing.T) {
 	var script strings.Builder
 	for i := range 1000 {

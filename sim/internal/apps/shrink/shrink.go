@@ -338,10 +338,11 @@ func (c *Case) TOML(from string, width int) []byte {
 		failure, summary = scenario.FailureUnmet, "Violates no check."
 	}
 	head := text.Comment(width, c.Violation.Message+".")
-	head += text.Comment(width, summary+" Shrunk from "+from+".")
+	source := "Shrunk from " + from + "."
 	if note := c.OtherSeedNote(); note != "" {
-		head += text.Comment(width, note)
+		source = "The original run is " + from + ". " + note
 	}
+	head += text.Comment(width, summary+" "+source)
 	s := *c.Scenario
 	s.Expect.MinAnsweredRatio = 0 // the case tests the violated check, not availability
 	if !c.Frozen {

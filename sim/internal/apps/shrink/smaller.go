@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"
+	"raftkv/sim/scenario"
 )
 
 // fewerServers tries to remove each server.
@@ -116,11 +118,21 @@ func (h *shrinker) reduce(number func(*world.Config) *uint32) (found bool) {
 		for *number(&h.best.Scenario.Cluster) >= size {
 			s := *h.best.Scenario
 			*number(&s.Cluster) -= size
-			if !h.try(&s) {
+			if !h.try(withOwnGaps(&s)) {
 				break
 			}
 			found = true
 		}
 	}
 	return found
+}
+
+// withOwnGaps returns s as its file has it, if its clients share a rate of arrivals.
+func withOwnGaps(s *scenario.Scenario) *scenario.Scenario {
+	if s.Cluster.Client.Arrivals.Rate == 0 {
+		return s
+	}
+	s.Cluster.Tidy()
+	read, _ := scenario.Parse("", s.Short()) // if it is invalid, so is the candidate
+	return cmp.Or(read, s)
 }

@@ -110,16 +110,16 @@ func (h *shrinker) tryOnce(s *scenario.Scenario) bool {
 //   - It can be written as a scenario file.
 //   - If the original's clock drift was within the bound for leases, so is that of s. Otherwise s
 //     might fail for a different reason.
-//   - It produces the same trace in a new Lab. Buggy code may depend on state left by an earlier
-//     run.
+//   - That file produces the same trace in a new Lab. Buggy code may depend on state left by an
+//     earlier run, and reading a file derives some fields from others.
 func (h *shrinker) accept(s *scenario.Scenario, seed uint64, result *lab.Conviction) bool {
 	file := s.Short()
 	if !h.module {
 		h.spent += result.Events + uint64(len(file)) // a byte takes about as long as an event
 	}
-	_, err := scenario.Parse("", file)
+	read, err := scenario.Parse("", file)
 	if err != nil || isDriftBounded(&h.first.Scenario.Cluster) && !isDriftBounded(&s.Cluster) ||
-		h.runToFailure(newObserver(), s, seed, h.eventLimit()).Hash != result.Hash {
+		h.runToFailure(newObserver(), read, seed, h.eventLimit()).Hash != result.Hash {
 		return false
 	}
 	h.best.Scenario, h.best.Seed = s, seed

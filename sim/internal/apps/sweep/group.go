@@ -213,15 +213,15 @@ func (r *Report) Rerun() {
 	for i := range r.scenarios {
 		p := &r.scenarios[i]
 		for _, g := range p.groups.all {
-			s, seed := p.subject.Scenario, g.Shortest.Seed
+			seed := g.Shortest.Seed
 			if r.OnRerun != nil {
 				r.OnRerun(p.subject, seed)
 			}
-			again := run(&timelimit.Lab{Record: true}, s, seed)
+			again := p.subject.run(&timelimit.Lab{Record: true}, seed)
 			g.Rerun = &again
 			g.leaksState = false
 			if g.Differs() && !r.Merged { // merged runs may come from other machines
-				third := run(new(timelimit.Lab), s, seed)
+				third := p.subject.run(new(timelimit.Lab), seed)
 				g.leaksState = lineOf(&again).sameRun(lineOf(&third))
 			}
 		}

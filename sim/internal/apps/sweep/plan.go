@@ -57,6 +57,8 @@ type Subject struct {
 	Enabled []string `json:"enabled_faults,omitempty"`
 	// the known failures that it lists; omitted if there are none
 	Known []string `json:"known_failures,omitempty"`
+	// true if every seed runs valid_state, because the file is a case of that check; else omitted
+	Inspects bool `json:"valid_state,omitempty"`
 
 	Scenario *scenario.Scenario `json:"-"`
 }

@@ -6,7 +6,6 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/scenario"
 )
 
 // Run executes the runs of the plan that are not yet in the report, using [campaign.Run]. Runs are
@@ -21,15 +20,15 @@ func (r *Report) Run(o campaign.Options) error {
 		From: r.done, To: r.plan.Count(), At: r.plan.at, Label: r.plan.Label,
 		Read: parseLine,
 		Run: func(sim *timelimit.Lab, at campaign.Position) *Line {
-			s, seed := r.plan.Subjects[at.Major].Scenario, at.Minor
+			subject, seed := &r.plan.Subjects[at.Major], at.Minor
 			// Guests are always hashed, because they are the likely source of nondeterminism.
-			brief := r.Brief && !failed.Load() && s.Cluster.Server.Protocol == ""
+			brief := r.Brief && !failed.Load() && subject.Scenario.Cluster.Server.Protocol == ""
 			sim.Unread = lab.Unread{Hash: brief, Patterns: brief}
-			result := run(sim, s, seed)
+			result := subject.run(sim, seed)
 			if brief && result.Status != lab.Pass { // Report.Rerun compares complete results
 				failed.Store(true)
 				sim.Unread = lab.Unread{}
-				again := run(sim, s, seed)
+				again := subject.run(sim, seed)
 				result.Hash, result.Patterns = again.Hash, again.Patterns
 			}
 			if r.Out == nil && result.Status == lab.Pass {
@@ -52,9 +51,9 @@ const thoroughEvery = 64
 // run runs s with one seed, enabling the expensive checks if the seed is a multiple of
 // thoroughEvery. A generated scenario always runs with valid_state, because it reaches many states
 // in only one of thousands of runs.
-func run(sim *timelimit.Lab, s *scenario.Scenario, seed uint64) lab.Result {
-	sim.Thorough, sim.Inspect = seed%thoroughEvery == 0, s.Generates()
-	return sim.Run(s.ForSeed(seed), seed, nil)
+func (s *Subject) run(sim *timelimit.Lab, seed uint64) lab.Result {
+	sim.Thorough, sim.Inspect = seed%thoroughEvery == 0, s.Inspects || s.Scenario.Generates()
+	return sim.Run(s.Scenario.ForSeed(seed), seed, nil)
 }
 
 // Merged builds a report from the lines of merged files, which may come from other machines or
