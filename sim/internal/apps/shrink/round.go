@@ -1,7 +1,6 @@
 package shrink
 
 import (
-	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
@@ -93,8 +92,8 @@ func (h *shrinker) simplerWaits() {
 
 // shortenDuration tries to end the fault phase earlier.
 func (h *shrinker) shortenDuration() {
-	if h.best.Violation.Check != check.Liveness {
-		return // only the liveness check waits for the end of the fault phase
+	if h.best.Violation.At.Sub(0) < h.best.Scenario.Cluster.Duration {
+		return // the failure does not wait for the end of the fault phase
 	}
 	for _, seconds := range []vtime.Duration{1, 2, 3, 5, 10, 20, 40} {
 		s := h.best.Scenario.Copy()

@@ -200,7 +200,7 @@ func explored(t *testing.T, p Program, arguments, recorded string) (result strin
 // TestCausesAreProved checks that "sim cause" uses model checking to prove that a failure is
 // inevitable. The test looks for a state count in the output, since only a proof prints one.
 func TestCausesAreProved(t *testing.T) {
-	const event, states = "24", "16"
+	const event, states = "29", "16"
 	p := builtWith(t, [][]string{{"", "older-term-counted"}})
 	c := p.command(t.Context(), "cause", Dir+"/older-term-counted.toml", "-set", "checks.commit_own_term=true")
 	c.Dir = root
