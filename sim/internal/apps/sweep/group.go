@@ -217,7 +217,7 @@ func (r *Report) Rerun() {
 			if r.OnRerun != nil {
 				r.OnRerun(p.subject, seed)
 			}
-			again := p.subject.run(&timelimit.Lab{Record: true}, seed)
+			again := p.subject.asStored().run(&timelimit.Lab{Record: true}, seed)
 			g.Rerun = &again
 			g.leaksState = false
 			if g.Differs() && !r.Merged { // merged runs may come from other machines

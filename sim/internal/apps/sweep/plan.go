@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -89,6 +90,17 @@ func (p *Plan) Parse() error {
 		}
 	}
 	return p.Check()
+}
+
+// asStored returns s as a merged report has it. One hint depends on whether the user has set the
+// duration, which the stored text does not show.
+func (s *Subject) asStored() *Subject {
+	stored := *s
+	if s.Scenario.Has("duration") {
+		read, _ := scenario.Parse(s.Name+".toml", []byte(s.Text))
+		stored.Scenario = cmp.Or(read, s.Scenario)
+	}
+	return &stored
 }
 
 // parse sets s.Scenario from s.Text. If the text comes from another version and cannot be parsed,
