@@ -179,7 +179,8 @@ func TestAViolationSurvivesItsProcess(t *testing.T) {
 	for _, name := range []string{"killed", "killed with its own cluster"} {
 		dir := t.TempDir()
 		_, files := runUser(t, dir, name, false)
-		if output, _ := runUser(t, dir, "fixed loop", false); len(files) != 1 || !strings.Contains(output, "delete") {
+		output, _ := runUser(t, dir, "fixed loop", false)
+		if len(files) != 1 || !strings.Contains(output, "delete") {
 			t.Errorf("saved %q, and then got:\n%s", files, output)
 		}
 	}
