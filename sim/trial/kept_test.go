@@ -200,7 +200,8 @@ func FuzzUser(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, input []byte) {
 		c := forgetful.NewCluster(t)
-		if c.Get("c1", "x"); len(input) >= 2 {
+		c.Get("c1", "x")
+		if len(input) >= 2 {
 			bounce(c, "n1")
 		}
 	})
