@@ -131,8 +131,8 @@ func (o *figuresOracle) follow(number uint32) (latencies []vtime.Duration, unsen
 	}
 	for _, r := range sent {
 		start := func(due vtime.Time) vtime.Time {
-			if o.startupLimit < elected {
-				return min(r.At, max(due, o.startupLimit))
+			if o.startupLimit < min(elected, r.At) {
+				return due
 			}
 			if due <= elected {
 				return min(r.At, max(elected, sent[0].At))
@@ -193,15 +193,17 @@ func (o *figuresOracle) compare(r *Result) {
 		o.Fatalf("the latency of due requests is %v, want %v", n.LatencyOfDue, want)
 	}
 	if len(sent) > 0 {
-		o.compareThroughput(r, &sent[0], end)
+		o.compareThroughput(r, sent, end)
 	}
 }
 
-func (o *figuresOracle) compareThroughput(r *Result, first *record.Record, end vtime.Time) {
-	from := first.At
+func (o *figuresOracle) compareThroughput(r *Result, sent []record.Record, end vtime.Time) {
+	from := sent[0].At
 	for _, e := range o.find(record.BecameLeader, 0) {
-		if due := first.At.Add(-first.Waited); due < e.At && e.Event <= first.Event {
-			from = due
+		for _, s := range sent {
+			if due := s.At.Add(-s.Waited); due < e.At && e.Event <= s.Event {
+				from = min(from, due)
+			}
 		}
 	}
 	served, ended := 0, 0

@@ -91,8 +91,8 @@ func TestLatencyExcludesStartup(t *testing.T) {
 
 func TestAnEarlyOutageIsNoStartup(t *testing.T) {
 	r := runFigure(t, "outage.toml", `fault=[{at="0s", do="crash", nodes=["n1","n2"], for="8s"}]`)
-	expectNear(t, "the longest latency", inSeconds(r.Numbers.Latency.Longest), 8-1, 0.1)
-	expectNear(t, "the throughput", throughputOf(r), 50, 0.15)
+	expectNear(t, "the longest latency", inSeconds(r.Numbers.Latency.Longest), 8, 0.05)
+	expectNear(t, "the throughput", throughputOf(r), throughputOf(runFigure(t, "outage.toml", "fault=[]")), 0.01)
 }
 
 func TestThroughputEndsWithTheLastClient(t *testing.T) {

@@ -56,17 +56,16 @@ func (cs *clients) limitStartup() {
 
 // noteSent accounts for a request of the workload that c sends now, and returns how long it has
 // waited. Startup would dominate the latencies of a short run. A request that was due in that time
-// therefore waits only once there is a leader and its client has sent a request.
+// therefore waits only once there is a leader and its client has sent a request. If startup has
+// exceeded its limit, the whole wait counts.
 func (cs *clients) noteSent(c *client.Client, wait client.Wait) vtime.Duration {
 	now, due := cs.recorder.Now(), wait.Due
 	c.FirstSent = min(c.FirstSent, now)
 	if wait.IsScripted && due < now {
 		cs.delays.Scripted = append(cs.delays.Scripted, LateRequest{wait, now})
 	}
-	switch end := cs.delays.StartupEnd; {
-	case cs.delays.isOverdue:
-		due = max(due, end)
-	case due <= end:
+	end := cs.delays.StartupEnd
+	if isOutage := cs.delays.isOverdue && now > end; !isOutage && due <= end {
 		due = max(end, c.FirstSent)
 	}
 	return now.Sub(min(due, now))

@@ -33,9 +33,10 @@ func (l *Load) Observe(r *record.Record) {
 	case record.Invoked:
 		if l.Sent++; l.Sent == 1 {
 			l.first, l.from = r.At, r.At
-			if DueAt(r) < l.elected {
-				l.from = DueAt(r) // otherwise, the backlog of an outage would raise the throughput
-			}
+		}
+		if DueAt(r) < l.elected {
+			// Otherwise, the backlog of an outage would raise the throughput.
+			l.from = min(l.from, DueAt(r))
 		}
 	case record.BecameLeader:
 		l.elected = r.At
