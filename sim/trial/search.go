@@ -121,7 +121,7 @@ func (t *totals) summary(s *scenario.Scenario) string {
 	entries := append(t.known.Entries(), t.caveats.Entries(t.runs)...)
 	// The requests of whole servers, which a program of theirs may send, have their own entries.
 	if t.runs > 0 && !t.hasAnswer && claims.Named(s.Cluster.Server.Protocol) == nil {
-		entries.Add("empty", "no request was answered in any run")
+		entries.Add("empty", "no request completed in any run")
 	}
 	if unseen := t.marks.Unseen(s.Expect.Sometimes); t.runs > 0 && len(unseen) > 0 {
 		entries.Add("not covered", strings.Join(coverage.Names(unseen), " ")+
