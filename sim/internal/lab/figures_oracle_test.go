@@ -140,7 +140,7 @@ func (o *figuresOracle) follow(number uint32) (latencies []vtime.Duration, unsen
 			return due
 		}
 		began := r.At.Add(-r.Waited)
-		// Lanes may overtake each other, but each request needs a due time of its own.
+		// Lanes may overtake each other, but each request needs a separate due time.
 		i := slices.IndexFunc(unsent, func(due vtime.Time) bool { return due <= r.At && start(due) == began })
 		if i == 0 || i > 0 && c.IsOpenLoop() {
 			unsent = slices.Delete(unsent, i, i+1)

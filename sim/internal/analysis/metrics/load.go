@@ -53,8 +53,8 @@ func (l *Load) Observe(r *record.Record) {
 }
 
 // Window returns the time for which load was offered in a run that has lasted until now. It begins
-// with the first request that is sent, and lasts until every due request has ended. Healing ends it
-// too, because a healed network has no limits.
+// with the first request that is sent, or earlier if a request has waited for an election. It lasts
+// until every due request has ended. Healing ends it too, because a healed network has no limits.
 func (l *Load) Window(now vtime.Time) vtime.Duration {
 	if l.Sent == 0 {
 		return 0
