@@ -28,6 +28,7 @@ const (
 	startsOwnCluster
 	forgetsMembership
 	forgetsLoss
+	reusesIncarnation
 )
 
 var bugs = []struct {
@@ -43,12 +44,13 @@ var bugs = []struct {
 	{forgetsVote, "a restart loses votedFor", "Election Safety", figure2, 1279},
 	{forgetsTerm, "a restart loses currentTerm", "Election Safety", figure2, 3},
 	{losesLastEntry, "a restart loses the last entry", "Leader Completeness", figure2, 2},
-	{leasesFromConfirmation, "a lease is timed from its confirmation", "stale read", leases, 935},
-	{keepsLease, "a lease never runs out", "stale read", leases, 25},
-	{forgetsLeader, "the minimum election timer expires at once", "stale read", leases, 38},
+	{leasesFromConfirmation, "a lease is timed from its confirmation", "stale read", leases, 951},
+	{keepsLease, "a lease never runs out", "stale read", leases, 32},
+	{forgetsLeader, "the minimum election timer expires at once", "stale read", leases, 47},
 	{startsOwnCluster, "a joining server starts a cluster of its own", "Election Safety", changing, 3},
 	{forgetsMembership, "a snapshot loses its configuration", "Election Safety", changing, 404},
 	{forgetsLoss, "a damaged log is taken for all there was", "Leader Completeness", figure2, 2},
+	{reusesIncarnation, "a restart keeps Input.Incarnation", "stale read", mixed, 17},
 }
 
 // These constants are the numbers of schedules that the tests below try, enough to detect each bug

@@ -194,7 +194,7 @@ func (c *cluster) serves() error {
 	if err := c.propose(lead.ID(), "last"); err != nil || lead.out.Refusal != 0 {
 		return fmt.Errorf("a proposal is refused: %v, %v", lead.out.Refusal, err)
 	}
-	if err := c.read(lead.ID()); err != nil {
+	if err := c.readOfAll(); err != nil {
 		return err
 	}
 	for range 3 {
@@ -202,10 +202,10 @@ func (c *cluster) serves() error {
 			return err
 		}
 	}
-	if len(lead.readers.waiting) > 0 {
-		return fmt.Errorf("read %d waits for ever", lead.readers.waiting[0].number)
-	}
 	for _, s := range c.up() {
+		if len(s.readers.waiting) > 0 {
+			return fmt.Errorf("read %d waits forever at %v", s.readers.waiting[0].number, s.ID())
+		}
 		if s.CommitIndex() != lead.LastIndex() || s.LastIndex() != lead.LastIndex() {
 			return fmt.Errorf("%v has committed %d of %d entries, the leader has %d",
 				s.ID(), s.CommitIndex(), s.LastIndex(), lead.LastIndex())

@@ -15,6 +15,7 @@ type marks struct {
 	deposals    int // leaders that stepped down by themselves (§6.2)
 	rounds      int // heartbeat rounds that served reads (§6.4)
 	leases      int // leases that served reads (§6.4.1)
+	readIndexes int // read indexes with which followers served reads (§6.4)
 	handovers   int // TimeoutNow messages (§3.10)
 	pipelined   int // requests sent while others were in flight (§10.2.2)
 	joints      int // committed joint configurations (§4.3)
@@ -27,7 +28,7 @@ type marks struct {
 func (m *marks) counters() []*int {
 	return []*int{
 		&m.terms, &m.commits, &m.rewrites, &m.lateCommits, &m.heldInVain, &m.preVotes, &m.sticky,
-		&m.deposals, &m.rounds, &m.leases, &m.handovers, &m.pipelined,
+		&m.deposals, &m.rounds, &m.leases, &m.readIndexes, &m.handovers, &m.pipelined,
 		&m.joints, &m.rollbacks, &m.departures, &m.repairs, &m.staleLogs,
 	}
 }
@@ -72,7 +73,9 @@ func (m *marks) note(s *testServer) {
 		s.in.Message.Term > s.Hard().CurrentTerm {
 		m.sticky++
 	}
-	if s.out.ReadThrough != 0 && s.out.ReadThrough == s.out.Reading {
+	if s.out.ReadThrough != 0 && s.before.Role() == raft.Follower {
+		m.readIndexes++
+	} else if s.out.ReadThrough != 0 && s.out.ReadThrough == s.out.Reading {
 		m.leases++
 	} else if s.out.ReadThrough != 0 {
 		m.rounds++

@@ -13,6 +13,8 @@ type progress struct {
 	pipeline // requests in flight (thesis §10.2.2): see pipeline.go
 	outgoing // a snapshot in flight (§7): see snapshot.go
 	catchUp  // how far a learner lags (thesis §4.2.1): see change.go
+
+	asked, covered readRequest // for the next round, and for this one: see follower_reads.go
 }
 
 // reset forgets the server's log. The leader first tries whether the logs agree on the entry before

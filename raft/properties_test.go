@@ -171,7 +171,7 @@ func (c *cluster) isolate(id raft.ServerID) error {
 
 func (c *cluster) readOfAll() error {
 	for _, s := range c.servers {
-		if leads(s) {
+		if servesReads(s) {
 			if err := c.read(s.ID()); err != nil {
 				return err
 			}
@@ -208,7 +208,10 @@ func waitAny(c *cluster, pick chance) error {
 }
 
 func readAny(c *cluster, pick chance) error {
-	return c.any(pick, leads, func(s *testServer) error {
+	return c.any(pick, servesReads, func(s *testServer) error {
+		if !leads(s) && pick("across a restart", 2) == 1 {
+			return c.readAcrossRestart(s, pick)
+		}
 		for range 1 + pick("reads", 3) {
 			if err := c.read(s.ID()); err != nil {
 				return err
@@ -373,6 +376,7 @@ func optionsFor(pick chance, f flavour) raft.Options {
 	if f >= mixed {
 		o.PreVote = pick("PreVote", 2) == 1
 		o.CheckQuorum = f == leases || pick("CheckQuorum", 2) == 1
+		o.FollowerReads = pick("FollowerReads", 2) == 1
 		o.LeaseReads = f == leases && pick("LeaseReads", 4) > 0
 	}
 	return o

@@ -17,6 +17,9 @@ type reads struct {
 	confirmed   ServerSet // servers that have responded to it
 	startsLease bool      // a lease begins with it
 
+	// The followers that wait for the next round, and for this one: see follower_reads.go.
+	asking, covered ServerSet
+
 	lease        bool // no other server can become leader before the lease timer expires (§6.4.1)
 	noMoreLeases bool // for the rest of this term
 }
@@ -25,9 +28,9 @@ type reads struct {
 func (r *reads) reset() { *r = reads{accepted: r.accepted, answered: r.answered} }
 
 // onRead accepts a read, and answers it at once if the leader has a lease.
-func (n *Node) onRead(out *output) {
+func (n *Node) onRead(in *Input, out *output) {
 	if n.role != Leader {
-		out.Refusal = NotLeader
+		n.onFollowerRead(in.Incarnation, out)
 		return
 	}
 	n.reads.accepted++
@@ -66,6 +69,7 @@ func (n *Node) beginRound(out *output) bool {
 	r.round++
 	r.open, r.covers, r.index = true, r.accepted, n.commitIndex
 	r.confirmed, r.startsLease = 0, false
+	n.coverFollowers()
 	n.confirm(n.id, r.round, out)
 	if r.open && n.options.LeaseReads && !r.noMoreLeases { // a single server needs no lease
 		r.startsLease = true
@@ -90,6 +94,7 @@ func (n *Node) confirm(id ServerID, round uint64, out *output) {
 		r.lease = true
 		out.arm(LeaseTimer)
 	}
+	n.answerFollowers(out)
 	n.answerReads(r.covers, r.index, out)
 	n.sendNextRound(out)
 }
@@ -99,7 +104,7 @@ func (r *reads) giveUpLease() { r.lease, r.startsLease, r.noMoreLeases = false, 
 
 // sendNextRound sends a round if reads are waiting.
 func (n *Node) sendNextRound(out *output) {
-	if n.reads.accepted > n.reads.answered {
+	if n.reads.accepted > n.reads.answered || n.reads.asking != 0 {
 		n.sendRound(out)
 	}
 }
@@ -112,7 +117,7 @@ func (n *Node) answerReads(through uint64, index Index, out *output) {
 	}
 }
 
-// dropReads drops the waiting reads of a leader that steps down. Clients may safely try again.
+// dropReads drops the waiting reads, as when a leader steps down. Clients may safely try again.
 func (n *Node) dropReads(out *output) {
 	if n.reads.accepted > n.reads.answered {
 		n.reads.answered = n.reads.accepted

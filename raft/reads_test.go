@@ -1,7 +1,9 @@
 package raft_test
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 
 	"raftkv/raft"
 )
@@ -20,12 +22,19 @@ type readers struct {
 	waiting []pendingRead
 }
 
+// servesReads reports whether reads may wait at a server.
+func servesReads(s *testServer) bool { return leads(s) || readsAsFollower(s) }
+
+func readsAsFollower(s *testServer) bool {
+	return isUp(s) && s.Role() == raft.Follower && s.Options().FollowerReads
+}
+
 // take records a read that the last step has accepted, and how much was committed then.
 func (r *readers) take(s *testServer, committed raft.Index) error {
 	if s.out.Reading == 0 {
 		return nil
 	}
-	if s.Role() != raft.Leader || s.out.Reading != r.taken+1 {
+	if !servesReads(s) || s.out.Reading != r.taken+1 {
 		return fmt.Errorf("reads: %v takes read %d after %d", s.ID(), s.out.Reading, r.taken)
 	}
 	r.taken++
@@ -57,9 +66,39 @@ func (r *readers) judge(s *testServer) error {
 		}
 		r.waiting = nil
 	}
-	if s.Role() != raft.Leader && len(r.waiting) > 0 {
+	if !servesReads(s) && len(r.waiting) > 0 {
 		return fmt.Errorf("reads: %v leads no more, and read %d waits for ever",
 			s.ID(), r.waiting[0].number)
 	}
+	return nil
+}
+
+// readAcrossRestart delays the response to a follower's read until the follower has restarted, the
+// cluster has moved on, and another read waits.
+func (c *cluster) readAcrossRestart(s *testServer, pick chance) error {
+	var late []envelope
+	hold := func() error {
+		err := rush(c, pick)
+		c.inFlight = slices.DeleteFunc(c.inFlight, func(m envelope) bool {
+			if m.Type == raft.ReadIndexResponse {
+				late = append(late, m)
+			}
+			return m.Type == raft.ReadIndexResponse
+		})
+		return err
+	}
+	read := func() error { return c.read(s.ID()) }
+	for _, step := range []func() error{
+		read, hold, hold, hold,
+		func() error { return c.crash(s.ID()) },
+		func() error { return c.restart(s.ID()) },
+		func() error { return proposeAny(c, pick) },
+		hold, hold, hold, hold, read,
+	} {
+		if err := step(); err != nil && !errors.Is(err, errInapplicable) {
+			return err
+		}
+	}
+	c.inFlight = append(late, c.inFlight...)
 	return nil
 }

@@ -12,17 +12,18 @@ import (
 // comments promise about each state, step and message.
 type testServer struct {
 	raft.Node
-	out     raft.Output // output of the last step
-	disk    disk
-	held    []heldMessage
-	left    []raft.Message  // sent, and not taken yet
-	applied []raft.Entry    // the state machine: the applied entries, from index 1
-	taken   []raft.Snapshot // snapshots that are not durable yet
-	readers readers
-	clock   clock
-	numbers [raft.MaxServers + 1]numbered // the last request to each server
-	down    bool
-	bug     bug
+	out       raft.Output // output of the last step
+	disk      disk
+	held      []heldMessage
+	left      []raft.Message  // sent, and not taken yet
+	applied   []raft.Entry    // the state machine: the applied entries, from index 1
+	taken     []raft.Snapshot // snapshots that are not durable yet
+	readers   readers
+	clock     clock
+	numbers   [raft.MaxServers + 1]numbered // the last request to each server
+	down      bool
+	restarted uint64 // number of restarts
+	bug       bug
 
 	in         raft.Input // input of the last step
 	before     raft.Node  // the node before the last step
@@ -50,6 +51,7 @@ func (s *testServer) start(id raft.ServerID, m raft.Membership, o raft.Options) 
 
 // step gives the node an input and carries out its output.
 func (s *testServer) step(in raft.Input) error {
+	in.Incarnation, in.LeaseChecked = 1+s.restarted, true
 	s.in = in
 	s.before.CopyFrom(&s.Node)
 	s.heldBefore = len(s.held)
@@ -229,6 +231,9 @@ func (s *testServer) crash() {
 
 func (s *testServer) restart() error {
 	s.down = false
+	if s.bug != reusesIncarnation {
+		s.restarted++
+	}
 	s.Restart(s.bug.recover(s.disk.durable), &s.out)
 	if err := raft.Check(&s.Node); err != nil {
 		return err
@@ -255,6 +260,10 @@ func checkShape(m raft.Message) error {
 	case raft.RequestVoteResponse, raft.PreVoteResponse:
 		own.VoteGranted = m.VoteGranted
 	case raft.TimeoutNow:
+	case raft.ReadIndex:
+		own.Number, own.Offset = m.Number, m.Offset
+	case raft.ReadIndexResponse:
+		own.Number, own.Offset, own.LeaderCommit = m.Number, m.Offset, m.LeaderCommit
 	case raft.AppendEntries:
 		own.Number, own.Round = m.Number, m.Round
 		own.PrevLogIndex, own.PrevLogTerm, own.LeaderCommit = m.PrevLogIndex, m.PrevLogTerm, m.LeaderCommit

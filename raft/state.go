@@ -19,6 +19,9 @@ func (n *Node) AppendState(b []byte) []byte {
 	s.flags(n.heardLeader, n.learnerAllowed, n.owed.hardState, n.owed.discardLog)
 	s.incoming(&n.incoming)
 	s.reorderBuffer(n)
+	if n.options.FollowerReads {
+		s.followerReads(&n.followerReads)
+	}
 	switch n.role {
 	case Candidate, PreCandidate:
 		s.numbers(uint64(n.votes))
@@ -98,6 +101,12 @@ func (s *stateWriter) reorderBuffer(n *Node) {
 	}
 }
 
+func (s *stateWriter) followerReads(f *followerReads) {
+	s.numbers(f.incarnation, uint64(f.askedIn), uint64(f.heard),
+		f.oldest.through, uint64(f.oldest.index), f.newest.through, uint64(f.newest.index))
+	s.flags(f.isCutOff)
+}
+
 // leader writes the fields that only a leader uses. It counts responses only to check its quorum.
 func (s *stateWriter) leader(n *Node) {
 	s.numbers(uint64(n.transferee))
@@ -105,7 +114,8 @@ func (s *stateWriter) leader(n *Node) {
 		s.numbers(uint64(n.responded))
 	}
 	r := &n.reads
-	s.numbers(r.round, r.covers, uint64(r.index), uint64(r.confirmed))
+	s.numbers(r.round, r.covers, uint64(r.index), uint64(r.confirmed),
+		uint64(r.asking), uint64(r.covered))
 	s.flags(r.open, r.startsLease, r.lease, r.noMoreLeases)
 	servers := n.membership.Members().With(n.id)
 	for id := servers.Next(None); id != None; id = servers.Next(id) {
@@ -118,6 +128,7 @@ func (s *stateWriter) progress(p *progress) {
 		uint64(p.commitSent), p.offset, p.chunkRequest, uint64(p.unanswered), uint64(p.target))
 	s.flags(p.probed, p.replicating, p.overdue, p.retaining, p.keptUp, p.down)
 	s.snapshot(&p.snapshot)
+	s.numbers(p.asked.incarnation, p.asked.through, p.covered.incarnation, p.covered.through)
 	s.numbers(uint64(len(p.inflight)), uint64(p.inflightBytes))
 	for _, r := range p.inflight {
 		s.numbers(r.number, uint64(r.last), uint64(r.bytes))

@@ -81,6 +81,7 @@ func leaderWithAll(t *testing.T) *raft.Node {
 		return at
 	}
 	set("options", "CheckQuorum").SetBool(true)
+	set("options", "FollowerReads").SetBool(true)
 	set("reorder", "term").SetUint(3)
 	requests := set("reorder", "requests")
 	requests.Set(reflect.MakeSlice(requests.Type(), 1, 1))

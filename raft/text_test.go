@@ -36,6 +36,10 @@ func messageText(m raft.Message) string {
 	case raft.AppendEntries:
 		return fmt.Sprintf("%s prev=%d:%d commit=%d%s entries=[%s]", head, m.PrevLogIndex,
 			m.PrevLogTerm, m.LeaderCommit, roundText(m), entriesText(m.PrevLogIndex+1, m.Entries))
+	case raft.ReadIndex:
+		return fmt.Sprintf("%s incarnation=%d read=%d", head, m.Offset, m.Number)
+	case raft.ReadIndexResponse:
+		return fmt.Sprintf("%s incarnation=%d read=%d commit=%d", head, m.Offset, m.Number, m.LeaderCommit)
 	case raft.InstallSnapshot:
 		return fmt.Sprintf("%s included=%d:%d %s offset=%d%s%s data=[%s]", head, m.LastIncluded.Index,
 			m.LastIncluded.Term, membershipText(m.Membership), m.Offset, roundText(m), done(m), m.Data)
@@ -208,7 +212,7 @@ func parseField(m *raft.Message, field string) error {
 		_, err = fmt.Sscanf(value, "%d:%d", &m.MatchIndex, &m.MatchTerm)
 	case "conflict":
 		_, err = fmt.Sscanf(value, "%d:%d", &m.ConflictIndex, &m.ConflictTerm)
-	case "number":
+	case "number", "read":
 		_, err = fmt.Sscanf(value, "%d", &m.Number)
 	case "round":
 		_, err = fmt.Sscanf(value, "%d", &m.Round)
@@ -216,7 +220,7 @@ func parseField(m *raft.Message, field string) error {
 		_, err = fmt.Sscanf(value, "%d:%d", &m.LastIncluded.Index, &m.LastIncluded.Term)
 	case "voters", "outgoing", "learners":
 		err = parseSet(&m.Membership, name, value)
-	case "offset":
+	case "offset", "incarnation":
 		_, err = fmt.Sscanf(value, "%d", &m.Offset)
 	case "lacks":
 		m.Lacks = true

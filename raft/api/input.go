@@ -49,6 +49,15 @@ type Input struct {
 	// SkipCatchUp lets ChangeMembership add voters that have not caught up as learners. That is
 	// safe, but nothing is committed while a majority needs one that lags (thesis §4.2.1).
 	SkipCatchUp bool
+
+	// LeaseChecked says that the caller has checked the clock after Message arrived, and stepped an
+	// expired LeaseTimer, as it must before a Read. Only then does a leader use its lease for a
+	// follower's reads. Otherwise they wait for a round of heartbeats.
+	LeaseChecked bool
+	// Incarnation identifies the server's process in a Read, with [Options].FollowerReads. No
+	// earlier process of the server may have used it: choose 64 random bits at each Init and
+	// Restart. A follower panics if it is 0.
+	Incarnation uint64
 }
 
 // HardState is the part of a server's persistent state that is not the log (Figure 2). It must be

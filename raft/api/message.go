@@ -14,6 +14,8 @@ const (
 	TimeoutNow      // thesis §3.10: start an election at once
 	InstallSnapshot // §7: a chunk of a snapshot
 	InstallSnapshotResponse
+	ReadIndex // thesis §6.4: which entries must a follower's reads see?
+	ReadIndexResponse
 
 	// MessageTypeCount is one more than the highest type: the length of an array indexed by type.
 	MessageTypeCount
@@ -31,12 +33,13 @@ func (t MessageType) String() string {
 		TimeoutNow:              "TimeoutNow",
 		InstallSnapshot:         "InstallSnapshot",
 		InstallSnapshotResponse: "InstallSnapshotResponse",
+		ReadIndex:               "ReadIndex",
+		ReadIndexResponse:       "ReadIndexResponse",
 	})
 }
 
-// Message is a request or a response. One struct serves for all types: a field means the same in
-// every type that uses it, and is zero in the others. A response without further fields is a
-// refusal.
+// Message is a request or a response. One struct serves for all types: a field is zero in the
+// types that do not use it. A response without further fields is a refusal.
 type Message struct {
 	Type MessageType
 	From ServerID // candidateId and leaderId of Figure 2
@@ -67,10 +70,11 @@ type Message struct {
 	PrevLogIndex Index
 	PrevLogTerm  Term
 	Entries      []Entry // part of the sender's log: copy them to keep the message
-	LeaderCommit Index
+	LeaderCommit Index   // also in ReadIndexResponse, where it is the read index
 
 	// AppendEntries, InstallSnapshot: the leader numbers its requests to each follower 1, 2, ...
 	// The response repeats the number, so that the leader can order it among its requests.
+	// ReadIndex, and its response: the number of the follower's last read.
 	Number uint64
 
 	// AppendEntries, InstallSnapshot: the leader's last round when it sent the request (thesis
@@ -95,7 +99,7 @@ type Message struct {
 	// InstallSnapshot: the configuration after that entry.
 	Membership Membership
 	// InstallSnapshot: the position of the chunk in the snapshot. Its response: how many bytes have
-	// arrived.
+	// arrived. ReadIndex, and its response: the follower's [Input].Incarnation.
 	Offset uint64
 	Data   string
 }

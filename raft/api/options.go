@@ -37,6 +37,10 @@ type Options struct {
 	// (thesis §6.4.1). It relies on the clocks of all servers, and on CheckQuorum on all of them.
 	// [LeaseTimer] describes what the caller must guarantee.
 	LeaseReads bool
+	// FollowerReads lets a follower or a learner accept reads, and answer them with an index from
+	// its leader (thesis §6.4). The caller must set [Input].Incarnation. The leader does not need
+	// this option, but must know the message [ReadIndex].
+	FollowerReads bool
 }
 
 // The defaults of the options.

@@ -127,7 +127,7 @@ type Output struct {
 	Reading uint64
 	// If ReadThrough is not 0, the reads through that number may be answered once the state machine
 	// has applied ReadIndex. If DropReads is true, all reads not answered so far are refused, since
-	// the leader has stepped down.
+	// the leader has stepped down, or a follower has lost its leader.
 	ReadThrough uint64
 	ReadIndex   Index
 	DropReads   bool

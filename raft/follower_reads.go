@@ -1,0 +1,145 @@
+package raft
+
+import "fmt"
+
+// With FollowerReads, followers and learners serve reads too (thesis §6.4). A follower asks its
+// leader for a read index. The leader confirms its commitIndex as for a read of its own (steps 1 to
+// 3, in reads.go). The follower then waits for that entry, and answers (steps 4 and 5).
+//
+// Any leader's index will do if the follower asked for it after the read arrived. So a read keeps
+// waiting when the term changes.
+
+// followerReads is the state of the reads that wait at a follower. They are numbered by [reads].
+type followerReads struct {
+	incarnation uint64 // see [Input]
+	askedIn     Term   // the term of the last request
+	heard       int    // messages from the leader since then
+	isCutOff    bool   // the election timer has expired since the leader's last request
+
+	// The oldest and the newest response whose reads are waiting. With only the newest, a follower
+	// that is always a little behind would never answer.
+	oldest, newest readIndex
+}
+
+// A readIndex says that the reads through a number must see the entries through an index.
+type readIndex struct {
+	through uint64
+	index   Index
+}
+
+// A readRequest identifies a follower's request for the reads through a number.
+//
+// Own rule: it names the follower's process. The numbers begin again after a restart, and a late
+// response to an earlier process must not answer a read that arrived after the leader sent it.
+type readRequest struct{ incarnation, through uint64 }
+
+func readRequestOf(m *Message) readRequest { return readRequest{m.Offset, m.Number} }
+
+// onFollowerRead accepts a read if the server has a leader to ask.
+func (n *Node) onFollowerRead(incarnation uint64, out *output) {
+	if !n.options.FollowerReads || n.leader == None || n.followerReads.isCutOff {
+		out.Refusal = NotLeader
+		return
+	}
+	if incarnation == 0 {
+		panic("raft: FollowerReads without Input.Incarnation: a read could return stale data")
+	}
+	n.followerReads.incarnation = incarnation
+	n.reads.accepted++
+	out.Reading = n.reads.accepted
+	n.requestReadIndex(out)
+}
+
+func (n *Node) requestReadIndex(out *output) {
+	f := &n.followerReads
+	f.askedIn, f.heard = n.CurrentTerm, 0
+	m := n.send(ReadIndex, n.leader, out)
+	m.Offset, m.Number = f.incarnation, n.reads.accepted
+}
+
+// onReadIndex responds at once under a lease, and otherwise after a round that has yet to begin.
+func (n *Node) onReadIndex(in *Input, out *output) {
+	m := in.Message
+	if !n.leads(m.From) {
+		return // the follower will hear from another leader, or time out
+	}
+	request, follower := readRequestOf(m), &n.followers[m.From]
+	if n.HasLease() && in.LeaseChecked {
+		n.sendReadIndex(m.From, request, n.commitIndex, out)
+		return
+	}
+	if request.incarnation == follower.asked.incarnation {
+		request.through = max(request.through, follower.asked.through) // it may have been overtaken
+	}
+	follower.asked, n.reads.asking = request, n.reads.asking.With(m.From)
+	n.sendRound(out)
+}
+
+// coverFollowers assigns the waiting requests to the round that begins.
+func (n *Node) coverFollowers() {
+	r := &n.reads
+	r.covered, r.asking = r.asking, 0
+	for id := r.covered.Next(None); id != None; id = r.covered.Next(id) {
+		n.followers[id].covered = n.followers[id].asked
+	}
+}
+
+// answerFollowers responds to the requests of the round that a majority has confirmed.
+func (n *Node) answerFollowers(out *output) {
+	covered := n.reads.covered & n.others()
+	for id := covered.Next(None); id != None; id = covered.Next(id) {
+		n.sendReadIndex(id, n.followers[id].covered, n.reads.index, out)
+	}
+}
+
+func (n *Node) sendReadIndex(to ServerID, request readRequest, index Index, out *output) {
+	m := n.send(ReadIndexResponse, to, out)
+	m.Offset, m.Number, m.LeaderCommit = request.incarnation, request.through, index
+}
+
+func (n *Node) onReadIndexResponse(m *Message) {
+	f, request := &n.followerReads, readRequestOf(m)
+	if request.incarnation != f.incarnation {
+		return
+	}
+	if request.through > n.reads.accepted {
+		panic(fmt.Sprintf("raft: an earlier process has used Input.Incarnation %d", f.incarnation))
+	}
+	if request.through > f.newest.through {
+		f.newest = readIndex{request.through, m.LeaderCommit}
+	}
+}
+
+// askAgainAfter is the number of messages from its leader after which a follower assumes that its
+// request or the response was lost.
+const askAgainAfter = 4
+
+// serveAsFollower answers the reads whose index is committed, after a message from the leader.
+//
+// Own rule: the node waits for that entry itself, so ReadIndex never exceeds commitIndex. A caller
+// that applies entries at once need not look at it, as on a leader.
+func (n *Node) serveAsFollower(out *output) {
+	f := &n.followerReads
+	for _, r := range [...]readIndex{f.oldest, f.newest} {
+		if r.index <= n.commitIndex {
+			n.answerReads(r.through, max(r.index, out.ReadIndex), out)
+		}
+	}
+	if f.oldest.through <= n.reads.answered {
+		f.oldest = f.newest
+	}
+	f.heard++
+	mayBeLost := f.askedIn != n.CurrentTerm || f.heard >= askAgainAfter
+	if mayBeLost && f.newest.through < n.reads.accepted {
+		n.requestReadIndex(out)
+	}
+}
+
+// stopFollowerReads drops the waiting reads, and refuses others until the server hears from a
+// leader again. Clients then try another server.
+func (n *Node) stopFollowerReads(out *output) {
+	if n.options.FollowerReads && n.role != Leader {
+		n.followerReads.isCutOff = true
+		n.dropReads(out)
+	}
+}

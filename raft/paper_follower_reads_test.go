@@ -1,0 +1,126 @@
+package raft_test
+
+import (
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+)
+
+const heartbeatOfN2 = "n2->n1 AppendEntries term=1 prev=1:1 commit=1 entries=[]"
+
+// readingFollower returns n1, in its second incarnation, as a follower of n2 at which read 1 waits.
+// It has three entries, of which it knows the first to be committed.
+func readingFollower(t *testing.T) *subject {
+	s := followerWith(t, raft.Options{FollowerReads: true}, 1, 1, 1, 1)
+	s.receives(heartbeatOfN2)
+	s.reads()
+	s.owes("n1->n2 ReadIndex term=1 incarnation=2 read=1")
+	return s
+}
+
+func TestFollowerReads_6_4_NeedTheOptionAndALeader(t *testing.T) {
+	s := followerIn(t, 1, 1)
+	s.receives(heartbeatOfN2)
+	s.reads()
+	s.refuses(raft.NotLeader)
+
+	s = followerWith(t, raft.Options{FollowerReads: true}, 1, 1)
+	s.reads()
+	s.refuses(raft.NotLeader)
+}
+
+// Each read waits for its own index, even if a later index has arrived.
+func TestFollowerReads_6_4_WaitForTheReadIndex(t *testing.T) {
+	s := readingFollower(t)
+	s.reads()
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=1 commit=2")
+	s.answers(0, 0)
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=2 commit=3")
+	s.answers(0, 0)
+	s.receives("n2->n1 AppendEntries term=1 prev=2:1 commit=2 entries=[]")
+	s.answers(1, 2)
+	s.reads()
+	s.receives("n2->n1 AppendEntries term=1 prev=3:1 commit=3 entries=[]")
+	s.answers(2, 3)
+}
+
+func TestFollowerReads_IgnoreAResponseToAnEarlierProcess(t *testing.T) {
+	s := readingFollower(t)
+	s.restarts()
+	s.receives(heartbeatOfN2)
+	s.reads()
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=1 commit=1")
+	s.answers(0, 0)
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=3 read=1 commit=1")
+	s.answers(1, 1)
+}
+
+func TestFollowerReads_PanicWithoutANewIncarnation(t *testing.T) {
+	unasked := raft.Message{Type: raft.ReadIndexResponse, From: 2, To: 1, Term: 1, Offset: 2, Number: 2}
+	for _, in := range []raft.Input{{Type: raft.Read}, {Type: raft.Receive, Message: &unasked}} {
+		s := readingFollower(t)
+		err := catchPanic(func() error { s.Node.Step(&in, &s.out); return nil })
+		if err == nil || !strings.Contains(err.Error(), "Input.Incarnation") {
+			t.Errorf("input of type %d: %v, want a panic that names Input.Incarnation", in.Type, err)
+		}
+	}
+}
+
+func TestFollowerReads_AskAgainAfterALossAndInANewTerm(t *testing.T) {
+	const response = "n1->n2 AppendEntriesResponse term=1 prev=1 accepted match=1:1"
+	s := readingFollower(t)
+	for range 3 {
+		s.receives(heartbeatOfN2)
+		s.owes(response)
+	}
+	s.receives(heartbeatOfN2)
+	s.owes(response, "n1->n2 ReadIndex term=1 incarnation=2 read=1")
+	s.receives("n3->n1 AppendEntries term=2 prev=1:1 commit=1 entries=[]")
+	s.owes("n1->n3 AppendEntriesResponse term=2 prev=1 accepted match=1:1",
+		"n1->n3 ReadIndex term=2 incarnation=2 read=1")
+}
+
+// A learner starts no election, so its timer expires only once.
+func TestFollowerReads_EndWhileTheLeaderIsSilent(t *testing.T) {
+	s := readingFollower(t)
+	s.receives("n2->n1 AppendEntries term=1 prev=3:1 commit=5 entries=[" +
+		"4:1 voters=n2,n3 outgoing=n1,n2,n3 learners=n1, 5:1 voters=n2,n3 learners=n1]")
+	s.timesOut(raft.ElectionTimer)
+	if !s.out.DropReads {
+		t.Error("the read still waits")
+	}
+	s.reads()
+	s.refuses(raft.NotLeader)
+	s.receives(heartbeatOfN2)
+	s.reads()
+	s.owes("n1->n2 ReadIndex term=1 incarnation=2 read=2")
+}
+
+func TestFollowerReads_6_4_WaitForARoundThatBeginsAfterTheRequest(t *testing.T) {
+	s := settledLeader(t, raft.Options{})
+	s.reads()
+	s.receives("n2->n1 ReadIndex term=1 incarnation=7 read=2")
+	s.receives("n2->n1 ReadIndex term=1 incarnation=7 read=1")
+	s.owes()
+	s.receives("n3->n1 AppendEntriesResponse term=1 prev=1 round=1 accepted match=1:1")
+	s.owes(
+		"n1->n2 AppendEntries term=1 prev=1:1 commit=1 round=2 entries=[]",
+		"n1->n3 AppendEntries term=1 prev=1:1 commit=1 round=2 entries=[]",
+	)
+	s.receives("n3->n1 AppendEntriesResponse term=1 prev=1 round=2 accepted match=1:1")
+	s.owes("n1->n2 ReadIndexResponse term=1 incarnation=7 read=2 commit=1")
+}
+
+func TestFollowerReads_6_4_1_UseOnlyALeaseThatTheCallerHasChecked(t *testing.T) {
+	s := settledLeader(t, raft.Options{CheckQuorum: true, LeaseReads: true})
+	s.reads()
+	s.receives("n3->n1 AppendEntriesResponse term=1 prev=1 round=1 accepted match=1:1")
+	s.receives("n2->n1 ReadIndex term=1 incarnation=7 read=1")
+	s.owes("n1->n2 ReadIndexResponse term=1 incarnation=7 read=1 commit=1")
+	s.Node.Step(&raft.Input{Type: raft.Receive, Message: s.in.Message}, &s.out)
+	s.owes(
+		"n1->n2 AppendEntries term=1 prev=1:1 commit=1 round=2 entries=[]",
+		"n1->n3 AppendEntries term=1 prev=1:1 commit=1 round=2 entries=[]",
+	)
+}
