@@ -25,7 +25,7 @@ func (c *logChecker) onTruncated(r *record.Record, s *serverView) {
 		return
 	}
 	if r.Index > s.last() {
-		c.fail(LogMatching, "%v truncates its log after %v, but the log ends with %v",
+		c.failLog(LogMatching, "%v truncates its log after %v, but the log ends with %v",
 			s.id, r.Index, s.last())
 		s.logUnknown = true
 		return
@@ -105,7 +105,7 @@ func (c *logChecker) canExtend(r *record.Record, s *serverView) bool {
 		s.logUnknown = true // the preceding entries have been pruned
 		return false
 	}
-	c.fail(LogMatching, "%v appends %v, but its log ends with %v", s.id, r.Index, s.last())
+	c.failLog(LogMatching, "%v appends %v, but its log ends with %v", s.id, r.Index, s.last())
 	if r.Index == 0 || r.Index > s.last() {
 		s.logUnknown = true
 		return false

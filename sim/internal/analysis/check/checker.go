@@ -25,6 +25,7 @@ type Checker struct {
 	quorum          quorumChecker
 	log             logChecker
 	catchUp         catchUpChecker
+	availability    availabilityChecker
 	commit          commitChecker
 	disk            diskChecker
 	promise         promiseChecker
@@ -83,7 +84,8 @@ func (c *Checker) Reset(off Set) {
 	c.quorum.reset(f)
 	c.log.reset(f)
 	c.catchUp.reset(f)
-	c.membership.reset(f)
+	c.availability.reset(f, &c.stickiness, &c.timeout, &c.catchUp)
+	c.membership.reset(f, &c.availability)
 	c.paxos.reset(f, &c.membership)
 	c.linearizability.reset(f)
 	c.session.reset(f, &c.transfer, &c.paxos, &c.linearizability)
@@ -137,8 +139,9 @@ func (c *Checker) ExpectQuorum(heartbeats [raft.MaxServers + 1]uint64) {
 	c.quorum.perTimeout = heartbeats
 }
 
-// ExpectElectionTimeout requires a server that grants a vote to wait at least this long before its
-// election timer fires. Call it after Reset and ExpectClocks; by default no server has to wait.
+// ExpectElectionTimeout requires a server that grants a vote or hears from its leader to wait at
+// least this long before it campaigns. Call it after Reset and ExpectClocks; by default no server
+// has to wait.
 func (c *Checker) ExpectElectionTimeout(shortest vtime.Duration) { c.timeout.shortest = shortest }
 
 // IgnoreTimeouts cancels ExpectQuorum and ExpectElectionTimeout for the rest of the run.

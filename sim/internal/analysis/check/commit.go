@@ -176,9 +176,9 @@ func (c *commitChecker) checkCommitIndex(r *record.Record, s *serverView, from r
 	switch {
 	case s.logUnknown:
 	case r.Index < from:
-		c.fail(Monotonic, "%v's commit index decreases from %d to %d", s.id, from, r.Index)
+		c.failLog(Monotonic, "%v's commit index decreases from %d to %d", s.id, from, r.Index)
 	default:
-		c.fail(StateMachineSafety, "%v %s through %v, but its log ends with %v", s.id,
+		c.failLog(StateMachineSafety, "%v %s through %v, but its log ends with %v", s.id,
 			c.vocab.Commits, r.Index, s.last())
 	}
 }

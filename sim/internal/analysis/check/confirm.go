@@ -2,6 +2,7 @@ package check
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -36,12 +37,18 @@ func (c *readChecker) checkConfirmed(r *record.Record, req *request) {
 		leader.logUnknown || req.acceptor != r.Server || !leader.leads(req.acceptedIn) {
 		return
 	}
-	since := req.acceptedAt
-	if !c.transfer.transferring.Has(r.Server) {
-		since = since.Add(-c.clocks.Lease)
+	if voters, ok := c.wasLeaderAt(leader, req.acceptedAt); !ok {
+		c.fail(ReadCurrent, "%v serves %s from its state machine without confirming that it is "+
+			"still leader: no majority of %v has responded recently enough",
+			r.Server, c.name(idOf(r)), voters)
 	}
-	ids := raft.SetOf(r.Server)
-	for id, at := range &c.answered[r.Server] { // including servers that have since retired
+}
+
+// wasLeaderAt reports whether a majority's responses show that a leader had no successor at the
+// time t. If not, it returns the voters that lack such a majority.
+func (c *readChecker) wasLeaderAt(leader *serverView, t vtime.Time) (raft.ServerSet, bool) {
+	since, ids := t.Add(-c.leaseOf(leader)), raft.SetOf(leader.id)
+	for id, at := range &c.answered[leader.id] { // including servers that have since retired
 		if at != 0 && at >= since {
 			ids = ids.With(raft.ServerID(id))
 		}
@@ -51,10 +58,14 @@ func (c *readChecker) checkConfirmed(r *record.Record, req *request) {
 		return ok // false if there are no outgoing voters
 	}
 	voters, ok := c.majorityFor(leader, ids)
-	if !ok && !oldMajority(c.tree.membership(leader.tip())) &&
-		!c.mayUseConfig(leader, oldMajority) {
-		c.fail(ReadCurrent, "%v serves %s from its state machine without confirming that it is "+
-			"still leader: no majority of %v has responded recently enough",
-			r.Server, c.name(idOf(r)), voters)
+	return voters, ok || oldMajority(c.tree.membership(leader.tip())) ||
+		c.mayUseConfig(leader, oldMajority)
+}
+
+// leaseOf returns the longest lease on which a leader may rely.
+func (c *readChecker) leaseOf(leader *serverView) vtime.Duration {
+	if c.transfer.transferring.Has(leader.id) {
+		return 0
 	}
+	return c.clocks.Lease
 }

@@ -139,12 +139,12 @@ func (c *diskChecker) canWrite(r *record.Record, s *serverView, w *diskState) bo
 	case s.logUnknown:
 		return false
 	case r.Index > last+1 || end > last || end < last && !r.Success:
-		c.fail(Durability, "%v writes %d entries starting at %v, but its log ends with %v",
+		c.failLog(Durability, "%v writes %d entries starting at %v, but its log ends with %v",
 			s.id, r.Count, r.Index, last)
 		return false
 	case r.Index <= s.log.base: // the preceding entries have been pruned
 	case !w.logUnknown && !c.tree.hasPrefix(w.log, *s.log.at(r.Index - 1)):
-		c.fail(Durability,
+		c.failLog(Durability,
 			"%v writes entries starting at %v, but never wrote the entries before them",
 			s.id, r.Index)
 		return false

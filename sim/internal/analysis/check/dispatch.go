@@ -182,6 +182,7 @@ func (c *Checker) onTimerFired(r *record.Record, s *serverView) {
 		c.stickiness.onElectionTimer(s)
 		c.membership.onElectionTimer(s)
 		c.timeout.onElectionTimer(s)
+		c.availability.onElectionTimer(s)
 	case raft.TransferTimer:
 		c.transfer.onTransferTimer(s)
 	case raft.HeartbeatTimer:
@@ -243,6 +244,9 @@ func (c *Checker) onPersisted(r *record.Record, s *serverView) {
 
 func (c *Checker) onBecameNonLeader(r *record.Record, s *serverView) {
 	s.leadsTerm = 0
+	if r.Kind != record.BecameFollower {
+		c.availability.checkHasWaited(r, s)
+	}
 	c.timeout.onRoleChange(r, s)
 	switch r.Kind {
 	case record.BecameFollower:
@@ -266,6 +270,7 @@ func (c *Checker) onBecameLeader(r *record.Record, s *serverView) {
 	c.transfer.onBecameLeader(s)
 	c.quorum.onBecameLeader(s)
 	c.catchUp.onBecameLeader(s)
+	c.availability.onBecameLeader(s)
 	c.logSize.onBecameLeader(s)
 	c.read.onBecameLeader(s)
 	c.survivor.onBecameLeader(s)

@@ -47,6 +47,7 @@ func (c *Checker) ObserveDelivered(r *record.Record) {
 		}
 	case raft.TimeoutNow:
 		c.transfer.onTimeoutNow(r, s)
+		c.availability.onTimeoutNow(r, s)
 	case raft.InstallSnapshot:
 		s.owed = owedResponse{raft.InstallSnapshotResponse, r.Server}
 		c.view.onSnapshotDelivered(r, s)
@@ -54,6 +55,7 @@ func (c *Checker) ObserveDelivered(r *record.Record) {
 		c.timeout.onLeaderRequest(r, s)
 	case raft.PreVote:
 		s.owed = owedResponse{raft.PreVoteResponse, r.Server}
+		c.availability.onPreVote(r, s)
 		c.onVoteRequest(r, s)
 	case raft.RequestVote:
 		s.owed = owedResponse{raft.RequestVoteResponse, r.Server}
@@ -61,7 +63,7 @@ func (c *Checker) ObserveDelivered(r *record.Record) {
 		c.onVoteRequest(r, s)
 	case raft.RequestVoteResponse:
 		c.election.onVoteDelivered(r)
-	case raft.PreVoteResponse:
+	case raft.PreVoteResponse, raft.ReadIndex, raft.ReadIndexResponse:
 	default:
 		if r.Commit != 0 {
 			c.onCommitNotice(r, s)
@@ -79,10 +81,13 @@ func (c *Checker) onVoteRequest(r *record.Record, s *serverView) {
 // onVoteResponse dispatches the response of s to the vote or pre-vote request that it has just
 // received.
 func (c *Checker) onVoteResponse(r *record.Record, s *serverView) {
-	if !r.Success {
+	switch {
+	case !r.Success:
 		c.stickiness.checkHasCause(r, s)
-	} else if r.Message == raft.RequestVoteResponse {
+	case r.Message == raft.RequestVoteResponse:
 		c.timeout.onGrant(s)
+	default:
+		c.availability.checkPreVote(r, s)
 	}
 }
 
@@ -161,6 +166,8 @@ func (c *Checker) ObserveSent(r *record.Record) {
 		c.onVoteRequestSent(r, s)
 	case r.Message == raft.TimeoutNow:
 		c.transfer.checkSuccessor(r, s)
+	case r.Message == raft.ReadIndexResponse:
+		c.read.onReadIndexSent(r, s)
 	case !r.Success:
 		if r.Message == raft.AppendEntriesResponse {
 			c.catchUp.onRejectionSent(r, s)

@@ -14,6 +14,7 @@
 //	electionChecker         election.go, vote.go    Election Safety, Leader Completeness
 //	stickinessChecker       stickiness.go           followers do not depose a live leader
 //	timeoutChecker          timeout.go              when election timers fire, and what follows
+//	availabilityChecker     availability.go         needless elections, and early promotions
 //	transferChecker         transfer.go             leadership transfer
 //	quorumChecker           quorum.go               a leader without a quorum steps down
 //	logChecker              append.go               Log Matching, Leader Append-Only
@@ -30,7 +31,8 @@
 //	clientChecker           client.go               responses agree with the log
 //	sessionChecker          sessions.go             each request executes at most once
 //	serviceChecker          service.go              no request is ignored, and clients can write
-//	readChecker             reads.go, confirm.go    ReadIndex and lease reads
+//	readChecker             reads.go, confirm.go,   ReadIndex and lease reads
+//	                        follower_reads.go
 //	linearizabilityChecker  keys.go,                each key's history is linearizable
 //	                        linearizability.go,
 //	                        exempt.go

@@ -2,12 +2,37 @@ package check
 
 import "raftkv/sim/record"
 
-// Exemptions counts what the checks of linearizability and liveness have left out.
+// Exemptions counts what the checks have left out.
 type Exemptions struct {
 	StaleReads uint64 // reads that may return old values
 	OldCluster uint64 // requests that a cluster answered before an operator replaced it
 	Mismatches uint64 // see [wholeChecker.firstUnobserved]
 	Starved    uint64 // see [serviceChecker.countStarved]
+
+	// The checker cannot follow a run beyond some violations. These fields count what it has
+	// skipped without failing the run, because the violated check is disabled.
+	Unmodeled   uint64 // committed commands, from the first that violates Validity
+	UnknownLogs uint64 // see [reporter.failLog]
+}
+
+// Incomplete returns the checks that may have missed a violation because another one is disabled.
+func (e Exemptions) Incomplete() (s Set) {
+	if e.UnknownLogs > 0 {
+		s = checksWith(func(r row) bool { return r.needs > Responses && r.needs != Roles })
+	}
+	if e.UnknownLogs+e.Unmodeled > 0 {
+		s |= SetOf(StateMachineSafety, Acknowledged, Sessions)
+	}
+	return s.Without(ValidState)
+}
+
+// failLog is like fail, for a violation after which the checker may no longer know a server's log,
+// its disk, or the committed entries.
+func (p *reporter) failLog(check Check, format string, arguments ...any) {
+	if p.off.Has(check) {
+		p.exempt.UnknownLogs++
+	}
+	p.fail(check, format, arguments...)
 }
 
 // CheckStaleReads makes the linearizability check cover stale reads, which it exempts by default.

@@ -9,7 +9,8 @@ import (
 // start elections and lead (ChangeInTurn).
 type membershipChecker struct {
 	family
-	members [raft.MaxServers + 1]memberState
+	availability *availabilityChecker
+	members      [raft.MaxServers + 1]memberState
 
 	directVoters bool // see [Checker.AllowDirectVoters]
 }
@@ -23,7 +24,9 @@ type memberState struct {
 	learnerTried  bool // its election timer has fired since learnerNeeded was set
 }
 
-func (c *membershipChecker) reset(f family) { *c = membershipChecker{family: f} }
+func (c *membershipChecker) reset(f family, availability *availabilityChecker) {
+	*c = membershipChecker{family: f, availability: availability}
+}
 
 func (c *membershipChecker) endIncarnation(s *serverView) { c.members[s.id] = memberState{} }
 
@@ -140,6 +143,10 @@ func (c *membershipChecker) checkChange(s *serverView) {
 			added &= from.Learners
 		}
 		c.checkCaughtUp(s, log, added)
+		joining := allMembers(to.Membership) &^ allMembers(from.Membership)
+		if !c.directVoters || joining == 0 { // otherwise the request has SkipCatchUp
+			c.availability.checkPromotion(s, added&from.Learners)
+		}
 	}
 }
 

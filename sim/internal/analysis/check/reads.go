@@ -24,11 +24,14 @@ type readChecker struct {
 	// answered from leader, or 0. answered[leader] is cleared when that server becomes leader, and
 	// is not used before then.
 	answered [raft.MaxServers + 1][raft.MaxServers + 1]vtime.Time
+
+	confirmations [raft.MaxServers + 1]confirmation // for each follower
 }
 
 func (c *readChecker) reset(f family, transfer *transferChecker) {
 	c.family, c.transfer, c.stalled = f, transfer, 0
 	clear(c.waiting[:])
+	clear(c.confirmations[:])
 }
 
 func (c *readChecker) onBecameLeader(s *serverView) {
@@ -54,6 +57,9 @@ type readState struct {
 	answers       uint32         // number of responses sent
 	lastAnswer    readResult     // last response sent
 	stale         bool           // it is a stale read, which any server may serve
+
+	followers       raft.ServerSet // servers of raftkv/raft that accepted it as followers
+	firstAcceptedAt vtime.Time
 }
 
 // A readResult is a response served directly from a state machine.
@@ -68,11 +74,15 @@ func (c *readChecker) onTakenToRead(r *record.Record) {
 	c.countWaiting(r)
 	req := c.request(r)
 	req.noteArrival()
-	req.accept(r)
 	req.stale = r.Success
-	if req.acceptors|req.lateAcceptors == 0 {
-		req.mustSee = c.lastCommitted()
+	if req.acceptors|req.lateAcceptors|req.followers == 0 {
+		req.mustSee, req.firstAcceptedAt = c.lastCommitted(), r.At
 	}
+	if !c.anyRaft && !req.stale && c.servers[r.Server].ledTerm != r.Term {
+		req.followers = req.followers.With(r.Server)
+		return
+	}
+	req.accept(r)
 	if n := len(c.elections); n > 0 && c.elections[n-1].term > r.Term && !c.allowsStaleLeader() {
 		req.lateAcceptors = req.lateAcceptors.With(r.Server)
 		req.laterLeader = vote{term: c.elections[n-1].term, candidate: c.elections[n-1].leader}
@@ -104,7 +114,7 @@ func (c *readChecker) countWaiting(r *record.Record) {
 // checkRead checks a response served directly from a state machine. The server must have accepted
 // the request, and must have applied every entry that the read has to see.
 //
-// The server must also have accepted the request before a leader was elected in a later term. After
+// A leader must also have accepted the request before a leader was elected in a later term. After
 // that election, a majority no longer confirms the old leader or honors its lease (thesis §6.4,
 // §6.4.1).
 func (c *readChecker) checkRead(r *record.Record, req *request) {
@@ -114,12 +124,15 @@ func (c *readChecker) checkRead(r *record.Record, req *request) {
 	switch {
 	case req.stale:
 		c.checkStale(r, req)
+	case c.isConfirmedAtFollower(r.Server, req):
 	case req.acceptors.Has(r.Server):
 		c.checkConfirmed(r, req)
 	case req.lateAcceptors.Has(r.Server):
 		c.fail(ReadCurrent, "%v serves %s from its state machine, but %v had already been "+
 			"elected in %v when the request arrived",
 			r.Server, c.name(id), req.laterLeader.candidate, req.laterLeader.term)
+	case req.followers.Has(r.Server):
+		c.failAtFollower(r, req)
 	default:
 		c.fail(ReadCurrent, "%v serves %s from its state machine, but never accepted that request",
 			r.Server, c.name(id))

@@ -90,6 +90,7 @@ var readCases = []twinCase{
 			s.bootstrap()
 			s.acceptsRead(n1, 1, 1)
 			s.acceptsRead(n2, 1, 1) // the client retries
+			s.sendsReadIndex(n2)
 			s.answersRead(n2, 1, 1, 1)
 			s.answersRead(n1, 1, 1, 1)
 		},

@@ -62,7 +62,7 @@ func (c *diskChecker) beginLog(r *record.Record, s *serverView) {
 	}
 	before := r.Index - 1
 	if before > s.last() {
-		c.fail(Durability, "%v restarts with a gap: its log begins at %v, and it has %s",
+		c.failLog(Durability, "%v restarts with a gap: its log begins at %v, and it has %s",
 			s.id, r.Index, c.snapshotName(c.restarts[s.id].snapshot))
 		s.logUnknown = true
 		return

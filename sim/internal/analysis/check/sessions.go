@@ -51,6 +51,9 @@ func (c *sessionChecker) applyToModel(
 		c.model.unknown = true
 	}
 	if c.model.unknown {
+		if c.off.Has(Validity) {
+			c.exempt.Unmodeled++
+		}
 		return reply{}, versionedCell{}
 	}
 	if expected, previous = c.model.apply(index, &cmd); expected.effect {

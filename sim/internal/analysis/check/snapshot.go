@@ -83,7 +83,7 @@ func (c *snapshotChecker) checkRetainedLog(r *record.Record, s *serverView, log 
 	}
 	switch {
 	case r.Success && !held:
-		c.fail(LogMatching, "%v keeps its log after installing a snapshot through %v, but the "+
+		c.failLog(LogMatching, "%v keeps its log after installing a snapshot through %v, but the "+
 			"log does not contain that entry", s.id, c.tree.last(log))
 		s.logUnknown = true
 	case !r.Success && held && r.Index < s.last():
@@ -145,14 +145,14 @@ func (c *snapshotChecker) coveredLog(r *record.Record, s *serverView) (log prefi
 		return emptyLog, false
 	}
 	if r.Index > last {
-		c.fail(StateMachineSafety,
+		c.failLog(StateMachineSafety,
 			"%v has a snapshot through %v, but no leader has %s beyond index %d",
 			s.id, r.Index, c.vocab.HasCommitted, last)
 		return emptyLog, false
 	}
 	committed := c.commitment(r.Index)
 	if c.tree.nodes[committed.log].term != r.EntryTerm {
-		c.fail(StateMachineSafety, "%v has a snapshot through %v of %v, but %v is %s", s.id,
+		c.failLog(StateMachineSafety, "%v has a snapshot through %v of %v, but %v is %s", s.id,
 			r.Index, r.EntryTerm, c.tree.last(committed.log), c.vocab.Committed)
 		return emptyLog, false
 	}
@@ -185,7 +185,7 @@ func (c *snapshotChecker) onSnapshotWritten(r *record.Record, s *serverView) {
 		w.replace(1)
 		w.log, w.base, w.logUnknown = log, r.Index, c.usesSlots
 	case !w.logUnknown && !c.tree.hasPrefix(w.log, log):
-		c.fail(Durability, "%v writes a snapshot through %v and keeps an on-disk log that does "+
+		c.failLog(Durability, "%v writes a snapshot through %v and keeps an on-disk log that does "+
 			"not contain that entry", s.id, c.tree.last(log))
 		w.logUnknown = true
 	}

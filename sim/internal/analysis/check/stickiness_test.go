@@ -77,7 +77,7 @@ func (s *script) rejectsVote(id, candidate raft.ServerID) {
 
 // requestsPreVote delivers a pre-vote request from id to voter.
 func (s *script) requestsPreVote(id, voter raft.ServerID) {
-	s.message(record.Delivered, raft.PreVote, id, voter, record.Record{})
+	s.message(record.Delivered, raft.PreVote, id, voter, record.Record{Index: 1, EntryTerm: 1})
 }
 
 // fires fires one of a server's timers.

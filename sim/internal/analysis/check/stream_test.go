@@ -114,9 +114,10 @@ func TestTornStreamsDoNoHarm(t *testing.T) {
 			}
 		}
 	}
-	// Random records cannot violate these checks. The first four need a long exchange of messages
+	// Random records cannot violate these checks. The first six need a long exchange of messages
 	// or requests, and ValidState does not depend on records.
-	others := SetOf(AppendGoesOn, LeaderStepsDown, IdleRepair, KeepsCommitting, ValidState)
+	others := SetOf(AppendGoesOn, LeaderStepsDown, IdleRepair, KeepsCommitting, FollowerWaits, LearnerCaughtUp,
+		ValidState)
 	if want := SetOf(Checks()...) &^ others; seen&^others != want {
 		t.Errorf("failed %b, want %b: the streams are too tame", seen, want)
 	}

@@ -36,6 +36,9 @@ const (
 	KeepsCommitting
 	IdleRepair
 	LogBounded
+	FollowerWaits
+	PreVoteUpToDate
+	LearnerCaughtUp
 
 	// Assertion is violated if an implementation fails an assertion of its own. It is not one of
 	// the [Checks], because the simulator does not evaluate it and it cannot be disabled.
@@ -209,6 +212,17 @@ var table = [checkCount]row{
 		"a leader brings each follower that responds up to date, even without new requests (§5.3)"},
 	LogBounded: {"log_bounded", Rule, "§7", Internals, duringRun, excusedByLoss, wrongResult,
 		"a log stays within proposals_max, trailing_entries, and retained_max (§7)"},
+	FollowerWaits: {"follower_waits", Rule, "§5.2", Internals, duringRun, neverExcused, wrongResult,
+		"a follower starts no election within an election timeout of hearing from its leader, " +
+			"unless a transfer, a fault, or caller.early_timeouts causes it (§5.2)"},
+	PreVoteUpToDate: {"pre_vote_up_to_date", Rule, "thesis §9.6",
+		Internals, duringRun, excusedByLoss, wrongResult,
+		"a server grants a pre-vote only to a candidate whose log is at least as up to date as " +
+			"its own (thesis §9.6)"},
+	LearnerCaughtUp: {"learner_caught_up", Rule, "thesis §4.2.1",
+		Internals, duringRun, excusedByLoss, wrongResult,
+		"a leader promotes a learner only if it has the entries from before the last two " +
+			"expirations of the leader's election timer (thesis §4.2.1)"},
 	Assertion: {checkname.Assertion, Sanity, noSection,
 		Outcomes, duringRun, neverExcused, wrongResult,
 		"the implementation's own assertions hold"},

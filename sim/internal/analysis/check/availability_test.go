@@ -1,0 +1,86 @@
+package check
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+const shortestTimeout = 150 * vtime.Millisecond
+
+// checkTimed checks a script of servers with accurate clocks and the given lease.
+func checkTimed(lease vtime.Duration) func([]record.Record) *Checker {
+	return func(records []record.Record) *Checker {
+		var checker Checker
+		checker.Reset(noClients)
+		checker.ExpectClocks(Clocks{MinElection: shortestTimeout, Lease: lease})
+		checker.ExpectElectionTimeout(shortestTimeout)
+		observe(&checker, records)
+		return &checker
+	}
+}
+
+func TestAvailabilityVerdicts(t *testing.T) { testCases(t, availabilityCases, checkTimed(0)) }
+
+func TestGuestsHaveNoRulesOfAvailability(t *testing.T) {
+	for _, c := range availabilityCases {
+		var checker Checker
+		checker.Reset(noClients)
+		checker.AllowAnyRaft(false)
+		observe(&checker, build(c.bad))
+		if first := checker.First(); first != nil {
+			t.Errorf("%s: %s", c.name, first.Message)
+		}
+	}
+}
+
+var availabilityCases = []twinCase{
+	{
+		name: "a follower waits for an election timeout",
+		good: func(s *script) { s.bootstrap(); s.heartbeatRound(); s.waits(shortestTimeout); s.startsPreVote(n3) },
+		bad:  func(s *script) { s.bootstrap(); s.heartbeatRound(); s.waits(shortestTimeout / 2); s.startsPreVote(n3) },
+
+		fails: SetOf(FollowerWaits),
+		first: site{FollowerWaits, record.BecamePreCandidate, n3},
+	},
+	{
+		name: "unless its leader transfers leadership to it",
+		good: func(s *script) { s.bootstrap(); s.heartbeatRound(); s.transfers(n1, n3); s.startsElection(n3, 2) },
+		bad:  func(s *script) { s.bootstrap(); s.heartbeatRound(); s.startsElection(n3, 2) },
+
+		fails: SetOf(FollowerWaits),
+		first: site{FollowerWaits, record.BecameCandidate, n3},
+	},
+	{
+		name: "a pre-vote goes to no shorter log",
+		good: func(s *script) { s.bootstrap(); s.requestsPreVote(n2, n3); s.grantsPreVote(n3, n2) },
+		bad:  func(s *script) { s.bootstrapTwo(); s.requestsPreVote(n2, n3); s.grantsPreVote(n3, n2) },
+
+		fails: SetOf(PreVoteUpToDate),
+		first: site{PreVoteUpToDate, record.Sent, n3},
+	},
+	{
+		name: "a learner has completed the previous round",
+		good: func(s *script) { s.promotesAfterRounds(1) },
+		bad:  func(s *script) { s.promotesAfterRounds(2) },
+
+		fails: SetOf(LearnerCaughtUp),
+		first: site{LearnerCaughtUp, record.Written, n1},
+	},
+}
+
+// promotesAfterRounds lets the learner n4 catch up and then miss an entry. n1 promotes it after the
+// given number of election timeouts.
+func (s *script) promotesAfterRounds(rounds int) {
+	s.bootstrap()
+	s.addsCurrentLearner()
+	s.message(record.Delivered, raft.AppendEntriesResponse, n4, n1, record.Record{Term: 1, Index: 2, EntryTerm: 1})
+	s.persistsEntry(3, 1, "", n1, n2)
+	s.commits(3, n1)
+	for range rounds {
+		s.fires(n1, raft.ElectionTimer)
+	}
+	s.persistsConfig(4, raft.Membership{Voters: raft.Servers(4), Outgoing: raft.Servers(3)}, n1)
+}
