@@ -217,11 +217,11 @@ func (w *studyRunner) newPlan(sh *shell, p *study.Plan, set []scenario.Assignmen
 	if p.Cells, err = study.Grid(p.Axes); err != nil {
 		return fmt.Errorf("-vary: %w", err)
 	}
-	base, names, err := w.loadCells(p, set)
+	base, names, err := w.loadCells(sh, p, set)
 	if err != nil {
 		return err
 	}
-	if set, err = w.extendWorkload(p, set); err != nil {
+	if set, err = w.extendWorkload(sh, p, set); err != nil {
 		return err
 	}
 	p.Name, p.Argument, p.Set = text.JoinOr(names), w.scenario, formatSet(set)
@@ -250,7 +250,7 @@ func (w *studyRunner) newPlan(sh *shell, p *study.Plan, set []scenario.Assignmen
 // overrides the duration or the load. It returns the overrides in set, followed by any that it
 // added.
 func (w *studyRunner) extendWorkload(
-	p *study.Plan, set []scenario.Assignment,
+	sh *shell, p *study.Plan, set []scenario.Assignment,
 ) (all []scenario.Assignment, err error) {
 	plans := p.Plans()
 	if len(plans) == 0 || slices.ContainsFunc(formatSet(set), func(one string) bool {
@@ -268,7 +268,7 @@ func (w *studyRunner) extendWorkload(
 		all = append(all, a)
 	}
 	if len(all) > len(set) {
-		_, _, err = w.loadCells(p, all)
+		_, _, err = w.loadCells(sh, p, all)
 	}
 	return all, err
 }
@@ -277,14 +277,14 @@ func (w *studyRunner) extendWorkload(
 // It returns the first scenario that loads, as base, and the names of all scenarios. The base is
 // taken from a cell because the -set overrides may be invalid without the varied values.
 func (w *studyRunner) loadCells(
-	p *study.Plan, set []scenario.Assignment,
+	sh *shell, p *study.Plan, set []scenario.Assignment,
 ) (base scenario.Resolved, names []string, err error) {
 	err = study.Load(p.Axes, p.Cells, func(more []scenario.Assignment) (*scenario.Scenario, error) {
 		file := w.scenario
 		if len(more) > 0 && more[0].Key == study.Files {
 			file, more = more[0].Value, more[1:]
 		}
-		s, err := load(file, append(set[:len(set):len(set)], more...))
+		s, err := sh.load(file, append(set[:len(set):len(set)], more...))
 		if base.Scenario == nil {
 			base = s
 		}

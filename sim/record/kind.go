@@ -37,7 +37,7 @@ var kinds = [KindCount]struct{ name, about string }{
 	FaultEnded:         {"fault_ended", "a fault ends (not recorded for instantaneous faults)"},
 	Finished:           {"finished", "the run ends"},
 	Retried:            {"retried", "a client retries a request"},
-	TakenToRead:        {"taken_to_read", "a leader accepts a read that bypasses the log (§6.4)"},
+	TakenToRead:        {"taken_to_read", "a server accepts a read that bypasses the log (§6.4)"},
 	BecamePreCandidate: {"became_pre_candidate", "a server starts a pre-vote (§9.6)"},
 	TransferAsked:      {"transfer_asked", "a server is asked to transfer leadership (§3.10)"},
 	Healed:             {"healed", "faults are healed on all servers or on a majority"},

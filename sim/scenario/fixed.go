@@ -30,6 +30,10 @@ func (t *template) fixed(c *world.Config) space.Fixed {
 		StepsDown:   ifFixed(t, "raft.removed_leader", c.SkipRemovalTransfer),
 		JoinAsVoter: ifFixed(t, "raft.join_as", c.Server.JoinAsVoter),
 
+		FollowerReads: options.FollowerReads,
+		ConfirmsReads: mayConfirmReads(c),
+		Retries:       c.Client.Retry != 0,
+
 		NarrowMix:  ifFixed(t, "workload.mix", isNarrowMix(c)),
 		ValueBytes: ifFixed(t, "workload.value_size", int(shortest+longest)/2),
 		Keys:       ifFixed(t, "workload.keys", max(len(c.Client.Keys), int(c.Client.KeyCount))),

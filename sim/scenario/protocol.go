@@ -205,7 +205,7 @@ func (s *Scenario) Without() (words []string) {
 // protocol may support.
 func optionalFeatures() (words []string) {
 	for _, m := range toml.FormOf(raftFields).Members {
-		if m.Name != "reads" && !slices.Contains(commonKeys, m.Name) {
+		if m.Name != "reads" && m.Name != followerReads && !slices.Contains(commonKeys, m.Name) {
 			words = append(words, m.Name)
 		}
 	}
@@ -300,6 +300,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 		}
 	}
 	fitterOf(&p).fit(r, root)
+	rejectReadIndexRules(r, root.Child("message"), &p)
 	if p.Blocks {
 		fitBlocking(r, root, origin)
 	}

@@ -279,6 +279,8 @@ func warnOfIneffectiveKeys(r *toml.Reader, root *toml.Node, s *Scenario) {
 	warnOfUnusedExpectations(r, root, s)
 	warnOfSlowGroupCommit(r, root, s)
 	warnOfLostCopies(r, root, s)
+	warnOfUnusedFollowers(r, root, s)
+	warnOfUnreadSettings(r, root, s)
 }
 
 // removeBugTable removes the [bug] table of a file in testdata/zoo. It describes the injected bug

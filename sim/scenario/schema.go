@@ -232,6 +232,7 @@ var raftFields = []toml.Field[Scenario]{
 		func(s *Scenario) *server.Reads { return &s.Cluster.Server.Reads },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Reads },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Stale }),
+	followerReadsField,
 	ranged("snapshot_every", "10_000",
 		"the number of entries after which a server takes a snapshot and compacts its log (§7)",
 		toml.OrOff(toml.Integer[int](1, math.MaxInt32), 0, func(n int) bool { return n == 0 }),

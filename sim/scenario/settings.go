@@ -8,6 +8,7 @@ import (
 
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/world/server"
 )
 
 var settingName = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
@@ -62,4 +63,17 @@ func settingOf(r *toml.Reader, n *toml.Node) (s guest.Setting, ok bool) {
 			"may not contain NUL")
 	}
 	return s, true
+}
+
+// warnOfUnreadSettings warns of the settings that raftkv/raft does not accept.
+func warnOfUnreadSettings(r *toml.Reader, root *toml.Node, s *Scenario) {
+	c := &s.Cluster
+	if c.Server.Protocol != "" || len(c.Server.Settings) == 0 {
+		return
+	}
+	for _, setting := range server.UnreadSettings(&c.Server, c.Servers) {
+		r.Warnf(nodeAt(root, "guest.settings").Child(setting.Name).At,
+			"%s = %s has no effect (raft.Node has no method Set that accepts it; see "+
+				"sim/docs/testing/changing-raft.md)", setting.Name, toml.Quote(setting.Value))
+	}
 }

@@ -16,7 +16,7 @@ var guestFields = []toml.Field[Scenario]{
 		"statements, as if the operating system had preempted them", stalls,
 		func(s *Scenario) *world.Stalls { return &s.Cluster.Stalls }),
 	toml.Key("settings", "", "values that the implementation can read by name; the simulator "+
-		"passes them as text", settings,
+		"passes them as text. A changed raft/ receives them in a method Set of its Node", settings,
 		func(s *Scenario) *[]guest.Setting { return &s.Cluster.Server.Settings }),
 	toml.Key("env", "", "the environment variables of a WebAssembly module or a whole server",
 		settings,

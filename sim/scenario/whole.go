@@ -233,7 +233,11 @@ func fitCoverage(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	if patterns == "" {
 		return
 	}
-	if own := claims.Of(p); own == nil {
+	if own := claims.Of(p); p.Name == "" {
+		r.Reject(n, "this needs a whole server. For the statement coverage of raft/, run "+
+			"`go build -cover -coverpkg=./raft,./sim -o sim.cover ./sim`, sweep with that binary "+
+			"and GOCOVERDIR=DIR, and run `go tool covdata textfmt -i DIR -o FILE`")
+	} else if own == nil {
 		r.Reject(n, "statement coverage needs a whole server; set protocol to a description file")
 	} else if err := own.BuildCovered(patterns); err != nil {
 		r.Reject(n, "%v", err)

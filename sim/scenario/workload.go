@@ -76,7 +76,9 @@ var workloadFields = []toml.Field[Scenario]{
 		func(s *Scenario) *uint64 { return &s.Cluster.Client.SequenceBase }).
 		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.SequenceBase != 0 }),
 	toml.Key("route", `"leader"`, "how clients find the leader: the simulator tells them "+
-		`("leader"), or they try the servers ("discover"). "challenge" is like "discover", but c1 `+
+		`("leader"), or they try the servers ("discover"). With "nearest", each request begins `+
+		"at a random server in the client's region, or anywhere if the region has none. "+
+		`"challenge" is like "discover", but c1 `+
 		"to c3 only test each new leader against the previous one",
 		route, func(s *Scenario) *client.Route { return &s.Cluster.Client.Route }).
 		WithAliases("routing"),
@@ -256,7 +258,8 @@ var arrivals = toml.ValueKind[client.Arrivals]{
 var route = enum(
 	option[client.Route]{"leader", client.KnownLeader},
 	option[client.Route]{"discover", client.Discover},
-	option[client.Route]{"challenge", client.Challenge})
+	option[client.Route]{"challenge", client.Challenge},
+	option[client.Route]{"nearest", client.Nearest})
 
 const sizeWant = `1 to 4194304 bytes, such as 4096 or "64KB", or {dist = "uniform", min, max}`
 

@@ -87,7 +87,8 @@ func (r *Rules) checkView(v *View) string {
 
 func (r *Rules) checkMessage(m *raft.Message, v *View) string {
 	switch {
-	case m.Type == 0 || m.Type >= raft.MessageTypeCount:
+	case m.Type == 0 || m.Type >= raft.MessageTypeCount,
+		m.Type == raft.ReadIndex || m.Type == raft.ReadIndexResponse: // only for raftkv/raft
 		return fmt.Sprintf("%s must be a defined message type, but is %d",
 			r.name("Message.Type", "sim_message.type"), m.Type)
 	case m.From != r.ID:

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/world"
 )
 
-// Exemptions counts what the checks of linearizability and liveness have left out.
+// Exemptions counts what the checks have left out.
 type Exemptions struct {
 	// number of reads that may be stale, because of raft.reads or a description's stale_reads
 	StaleReads uint64 `json:"stale_reads,omitempty"`
@@ -21,13 +21,18 @@ type Exemptions struct {
 	Waiting uint64 `json:"waiting,omitempty"`
 	// number of clients whose last three or more results after healing were for lost sessions
 	Starved uint64 `json:"starved,omitempty"`
+	// number of committed commands whose results were not compared with the log, because validity
+	// is disabled and no client sent the first of them
+	Unmodeled uint64 `json:"unmodeled,omitempty"`
+	// number of violations of disabled checks after which the checker could not follow a log
+	UnknownLogs uint64 `json:"unknown_logs,omitempty"`
 }
 
 func (l *Lab) exemptions() Exemptions {
 	e := l.checker.Exemptions()
 	all := Exemptions{
 		StaleReads: e.StaleReads, OldCluster: e.OldCluster, Mismatches: e.Mismatches,
-		Starved: e.Starved,
+		Starved: e.Starved, Unmodeled: e.Unmodeled, UnknownLogs: e.UnknownLogs,
 	}
 	if l.checker.Status(check.Liveness) != check.Off {
 		all.Waiting = uint64(world.WaitingOutside(l.world))
@@ -51,11 +56,35 @@ func (e Exemptions) String() string {
 	add(e.Waiting, "request", "waiting at a non-member")
 	add(e.Starved, "client", "whose sessions kept being evicted")
 	finish("liveness")
+	if e.Unmodeled > 0 {
+		clauses = append(clauses, "results were not compared with the log for "+
+			text.Count(e.Unmodeled, "command")+", from the first one that no client sent")
+	}
+	if e.UnknownLogs > 0 {
+		clauses = append(clauses, "some logs and results were not compared after "+
+			text.Count(e.UnknownLogs, "violation")+" of disabled checks")
+	}
 	add(e.StaleReads, "read", "that may be stale")
 	add(e.OldCluster, "response", "from a cluster that was replaced")
 	add(e.Mismatches, "failed compare-and-set", "after a write with an unknown outcome")
 	finish("linearizability")
 	return strings.Join(clauses, "; ")
+}
+
+// isIncomplete reports whether a check found no violation, but could not see the whole run.
+func (r *Result) isIncomplete(v Verdict) bool {
+	e := check.Exemptions{Unmodeled: r.Exempt.Unmodeled, UnknownLogs: r.Exempt.UnknownLogs}
+	return v.Status == check.OK && e.Incomplete().Has(v.Check)
+}
+
+// incomplete returns the names of such checks.
+func (r *Result) incomplete() (names []string) {
+	for _, v := range r.Checks {
+		if r.isIncomplete(v) {
+			names = append(names, v.Check.String())
+		}
+	}
+	return names
 }
 
 func (r *Result) writeExempt(b *verdictWriter) {

@@ -49,6 +49,19 @@ func guestOf(s *scenario.Scenario) *Guest {
 	return g
 }
 
+// uncheckedText joins g.Unchecked. Consecutive checks with the same reason share it.
+func (g *Guest) uncheckedText() string {
+	var parts, names []string
+	for i, entry := range g.Unchecked {
+		name, reason, _ := strings.Cut(entry, ": ")
+		names = append(names, name)
+		if i+1 == len(g.Unchecked) || !strings.HasSuffix(g.Unchecked[i+1], ": "+reason) {
+			parts, names = append(parts, strings.Join(names, " ")+": "+reason), nil
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
 func (g *Guest) explainer() explainer {
 	p, _ := guest.Named(g.Protocol)
 	return newExplainer(&p)
@@ -161,7 +174,7 @@ func (g *Guest) String() string {
 		summary += "; unsupported: " + strings.Join(g.Without, " ")
 	}
 	if len(g.Unchecked) > 0 {
-		summary += fmt.Sprintf("; not checked: %s", strings.Join(g.Unchecked, "; "))
+		summary += "; not checked: " + g.uncheckedText()
 	}
 	return summary
 }

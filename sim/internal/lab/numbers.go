@@ -18,7 +18,7 @@ func (l *Lab) addMetrics(r *Result) {
 	outages := l.world.Outages(l.meter.LackedLeader)
 	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)
 	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, outages), l.world.SentBytes()
-	r.stoppage = l.meter.Stoppage()
+	r.stoppage, r.leaderlessCommits = l.meter.Stoppage(), l.meter.LeaderlessCommits()
 	r.regions = l.meter.Regions(func(client uint32) uint32 { return world.Unsent(l.world, client) })
 	if len(l.faults) > 0 && len(r.Numbers.Leaderless) <= 1 {
 		r.usualResponse = l.meter.UsualResponse()
@@ -31,6 +31,9 @@ type jsonNumbers struct {
 	Leaderless []vtime.Duration `json:"leaderless_ns"`
 	// the sum of those periods; null for a black box that reports no roles
 	WithoutLeader *vtime.Duration `json:"without_leader_ns"`
+	// number of requests that were sent and committed within one of those periods, which assume
+	// that a leader must reach a majority at once; omitted if 0
+	LeaderlessCommits int `json:"leaderless_commits,omitempty"`
 
 	// median latency of completed requests, from the time at which each was due
 	P50     vtime.Duration `json:"p50_ns"`
@@ -44,8 +47,8 @@ type jsonNumbers struct {
 
 	// throughput in ops/s, which is served divided by window_ns
 	Answers decimal `json:"answers_per_second"`
-	// the time in which load was offered: from the first request that is sent until the last due
-	// request ends, the cluster heals, or the run ends
+	// the time in which load was offered: from the first request that is sent, or that waits for an
+	// election, until the last due request ends, the cluster heals, or the run ends
 	Window vtime.Duration `json:"window_ns"`
 	Served int            `json:"served"` // number of requests that completed in that time
 	// messages between servers per completed request
@@ -135,7 +138,7 @@ func (r *Result) jsonNumbers() jsonNumbers {
 	return jsonNumbers{
 		Leaderless: append([]vtime.Duration{}, n.Leaderless...), WithoutLeader: ifRoles(r, all),
 		P50: n.Latency.P50, P99: n.Latency.P99, Longest: n.Latency.Longest,
-		Due: n.Due, Omitted: r.omissions(),
+		Due: n.Due, Omitted: r.omissions(), LeaderlessCommits: r.leaderlessCommits,
 		Answers: r.opsPerSecond(), Window: n.Window, Served: n.Served,
 		Messages: r.perOp(r.Messages), Bytes: r.perOp(r.SentBytes),
 		Downtime: n.Downtime, Stale: stale, Regions: r.jsonRegions(),
@@ -233,6 +236,10 @@ func (r *Result) electionsText() string {
 	if len(r.Numbers.Leaderless) > 1 {
 		msg += fmt.Sprintf(" in %d periods, the longest %s",
 			len(r.Numbers.Leaderless), formatDuration(longest))
+	}
+	if r.leaderlessCommits > 0 {
+		msg += fmt.Sprintf("; this time assumes that a leader must reach a majority at once, "+
+			"but %s committed during it", text.Count(r.leaderlessCommits, "request"))
 	}
 	return msg
 }

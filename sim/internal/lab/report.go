@@ -66,7 +66,8 @@ func (r *Result) json(wall int64, err error) []byte {
 		InVain: append([]string{}, r.NeverBegun...), Spent: r.NemesisSpent, Printed: r.Printed,
 		Hints:  append([]Hint{}, r.Hints...),
 		Ruined: append([]string{}, r.Ruined...), Survivors: r.Survivors, LostWrites: r.LostWrites,
-		Checks: r.statuses(), Searched: r.Searched, Violation: r.jsonViolation(),
+		Checks: r.statuses(), Incomplete: r.incomplete(),
+		Searched: r.Searched, Violation: r.jsonViolation(),
 		Violations: encodeViolations(r.Violations), Excused: encodeViolations(r.Excused),
 		Requests: r.Requests, Caveats: r.Caveats, Unreached: r.Unreached, Exempt: r.Exempt,
 		RecoveryNS: int64(r.Recovery),
@@ -158,7 +159,10 @@ type jsonResult struct {
 	// the status of each check: "ok", "violated", "undecided" (inconclusive), "excused" (not
 	// required), or "off"
 	Checks map[string]string `json:"checks"`
-	// what the checks of linearizability and liveness have left out; omitted if there is nothing
+	// the checks with the status "ok" that were skipped for part of the run, because they depend
+	// on a disabled check; omitted if there are none
+	Incomplete []string `json:"incomplete,omitempty"`
+	// what the checks have left out; omitted if there is nothing
 	Exempt Exemptions `json:"exempt,omitzero"`
 	// number of requests checked by a full linearizability search in addition to the log order
 	Searched  uint64         `json:"searched"`

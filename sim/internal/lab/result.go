@@ -124,6 +124,8 @@ type Result struct {
 	// for a run with faults and a single leader.
 	usualResponse vtime.Duration
 
+	leaderlessCommits int // see [metrics.Meter.LeaderlessCommits]
+
 	workload     string       // how a workload program has passed, or ""
 	ending       string       // if set, it replaces the text of Ending
 	consequences check.Set    // further checks whose later violations a verdict lists

@@ -266,7 +266,7 @@ func (r *Result) WriteMissing(w io.Writer, width int) error {
 // unexercised returns the number of checks that passed only because the run never exercised them.
 func (r *Result) unexercised() (n int) {
 	for _, v := range r.Checks {
-		if v.Status == check.OK && v.Exercised == 0 {
+		if v.Status == check.OK && v.Exercised == 0 && !r.isIncomplete(v) {
 			n++
 		}
 	}
@@ -277,7 +277,7 @@ func (r *Result) unexercised() (n int) {
 // status. Violated checks are also grouped by kind.
 func (r *Result) checksText() string {
 	var parts []string
-	if passed := len(r.names(check.OK)); passed > 0 {
+	if passed := len(r.names(check.OK)) - len(r.incomplete()); passed > 0 {
 		msg := fmt.Sprintf("%d passed", passed)
 		if idle := r.unexercised(); idle > 0 {
 			msg += fmt.Sprintf(" (%d had nothing to check)", idle)
@@ -299,6 +299,7 @@ func (r *Result) checksText() string {
 	if !r.isAborted() {
 		list("inconclusive", r.names(check.Undecided))
 	}
+	list("incomplete", r.incomplete())
 	list("not required", r.names(check.Excused))
 	list("disabled", slices.DeleteFunc(r.names(check.Off), r.Guest.cannotApply))
 	return strings.Join(parts, "; ")

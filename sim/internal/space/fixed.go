@@ -20,6 +20,10 @@ type Fixed struct {
 	StepsDown   bool // a removed leader does not transfer its leadership
 	JoinAsVoter bool
 
+	FollowerReads bool
+	ConfirmsReads bool // reads may use ReadIndex or leases
+	Retries       bool // the clients retry
+
 	// NarrowMix reports that the mix lacks gets or writes, which the route "challenge" sends.
 	NarrowMix bool
 

@@ -258,6 +258,15 @@ func (s *sampler) changeMembership(trigger string) (index int) {
 	return index
 }
 
+// promoteLate occasionally asks to promote a learner that has caught up and then fallen behind.
+// Only raftkv/raft must refuse.
+func (s *sampler) promoteLate() {
+	if s.learner && s.focus == 0 && s.Allows(OwnStoreTests) && s.oneIn(2) {
+		s.inject(at(2*s.unit), "isolate", s.victim(), line("for", duration(7*s.unit)))
+		s.inject(at(8*s.unit), "promote", s.victim())
+	}
+}
+
 // changeSeveral injects one change that adds several servers, or replaces some or all of them.
 func (s *sampler) changeSeveral(trigger string) {
 	s.joins = true

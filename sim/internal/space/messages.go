@@ -3,8 +3,13 @@ package space
 import raft "raftkv/raft/api"
 
 func (s *sampler) messageType() string {
-	last := int(raft.MessageTypeCount) - 1
-	return quote(raft.MessageType(s.between(int(raft.RequestVote), last)).String())
+	var types []string
+	for t := raft.RequestVote; t < raft.MessageTypeCount; t++ {
+		if t != raft.ReadIndex && t != raft.ReadIndexResponse { // see followerReads
+			types = append(types, t.String())
+		}
+	}
+	return s.word(types...)
 }
 
 // message samples a fault that affects a single message.

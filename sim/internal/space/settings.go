@@ -93,6 +93,7 @@ func (s *sampler) reads() {
 			mode = "log" // leases need CheckQuorum
 		}
 		s.Leases = mode == "lease"
+		s.confirmsReads = s.Leases || mode == "read_index"
 		s.set("raft.reads", quote(mode))
 	}
 	drift := oneOf(s, "0.01", "0.1", "0.3", "0.3")

@@ -88,8 +88,10 @@ type sampler struct {
 	chunked          bool // a snapshot may need several chunks
 	unequal          bool // a server may wait much longer than the others before it campaigns
 
-	mayAppend bool // the workload changes keys, and its values are short
-	keyCount  int  // the number of keys that the workload uses
+	confirmsReads bool // reads use ReadIndex or leases
+	retrying      bool // the clients retry
+	mayAppend     bool // the workload changes keys, and its values are short
+	keyCount      int  // the number of keys that the workload uses
 
 	sparedUntil   vtime.Duration // no fault may hit a whole server before this time
 	scale         scale          // 0 for a run of the usual size
@@ -103,6 +105,7 @@ type sampler struct {
 // Sample returns the fragments of one scenario. Earlier fragments take precedence.
 func Sample(source Source, limits Limits) []Fragment {
 	s := &sampler{Source: source, Limits: limits, unequal: limits.Fixed.Unequal}
+	s.confirmsReads, s.retrying = s.Fixed.ConfirmsReads, s.Fixed.Retries
 	if e, ok := source.(Excluder); ok {
 		s.Allows = func(name string) bool { return limits.Allows(name) && !e.Excludes(name) }
 	}
@@ -127,6 +130,8 @@ func Sample(source Source, limits Limits) []Fragment {
 	s.appends()
 	s.data()
 	if !s.limits() {
+		s.followerReads()
+		s.promoteLate()
 		s.clientFaults() // last, so that a sample is otherwise the same without them
 	}
 	return s.withoutOverrides()

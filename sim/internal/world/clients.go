@@ -1,6 +1,8 @@
 package world
 
 import (
+	"cmp"
+
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
@@ -170,7 +172,12 @@ func (cs *clients) issueRequest(number, lane uint32) {
 			cs.redirect(number, l)
 		}
 	}
-	c.ChooseServer(l, cs.cluster.members)
+	servers := cs.cluster.members
+	if l.Open() == 0 && cs.config.Client.Route == client.Nearest {
+		l.ForgetServer()
+		servers = cmp.Or(servers&cs.network.InRegionOf(number), servers)
+	}
+	c.ChooseServer(l, servers)
 	if l.Server == raft.None {
 		l.Server = cs.leaderFor(number)
 	}

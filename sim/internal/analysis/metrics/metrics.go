@@ -22,12 +22,13 @@ type Meter struct {
 	// NoRoles indicates that the servers are black boxes that do not report their roles.
 	NoRoles bool
 
-	leaders    tracker.Leaders
-	leaderless vtime.Time   // start of the current period with no leader, if any
-	gaps       []vtime.Span // the earlier periods with no leader, in order
-	margins    tracker.Margins
-	stoppage   Stoppage
-	terms      map[raft.Term]bool // terms in which an election started
+	leaders           tracker.Leaders
+	leaderless        vtime.Time   // start of the current period with no leader, if any
+	gaps              []vtime.Span // the earlier periods with no leader, in order
+	margins           tracker.Margins
+	stoppage          Stoppage
+	terms             map[raft.Term]bool // terms in which an election started
+	leaderlessCommits int                // see [Meter.LeaderlessCommits]
 
 	latencies []vtime.Duration
 	responses []vtime.Duration // like latencies, but from the time of sending
@@ -44,7 +45,7 @@ func (m *Meter) Reset() {
 	m.idle.reset()
 	m.stale.reset()
 	m.leaders.Reset()
-	m.stoppage, m.regions = Stoppage{}, regionMeter{}
+	m.stoppage, m.regions, m.leaderlessCommits = Stoppage{}, regionMeter{}, 0
 	m.leaderless, m.last, m.load, m.responses = 0, 0, Load{}, m.responses[:0]
 	m.gaps, m.latencies, m.margins = m.gaps[:0], m.latencies[:0], m.margins[:0]
 	if m.terms == nil {
@@ -97,8 +98,22 @@ func (m *Meter) recordLatency(r *record.Record, began startTimes) {
 		m.responses = append(m.responses, r.At.Sub(began.sent))
 		m.regions.add(r.Client, r.At.Sub(began.due))
 		m.last = r.At
+		if m.idle.leader == raft.None && r.EntryTerm != 0 && m.isInGap(began.sent) {
+			m.leaderlessCommits++
+		}
 	}
 }
+
+// isInGap reports whether the current period with no leader began before the time t, and has not
+// ended at this very instant.
+func (m *Meter) isInGap(t vtime.Time) bool {
+	return t > m.leaderless && !m.NoRoles && !m.leaders.Any()
+}
+
+// LeaderlessCommits returns the number of requests that were sent, committed, and answered within
+// one period with no leader. A variant of Raft may need no majority, and any leader may reach the
+// servers of a majority one after the other.
+func (m *Meter) LeaderlessCommits() int { return m.leaderlessCommits }
 
 // settle records the leader and the margin as of the last change before now. The margin is the
 // number of further failures that the cluster tolerates.
@@ -182,8 +197,9 @@ type Numbers struct {
 	// that falls on one of them is 0.
 	LatencyOfDue Latency
 
-	// The throughput is Served / Window. The window lasts from the first request that is sent
-	// until the last due request ends, the cluster heals, or the run ends.
+	// The throughput is Served / Window. The window lasts from the first request that is sent,
+	// or that waits for an election, until the last due request ends, the cluster heals, or the run
+	// ends.
 	Served int
 	Window vtime.Duration
 }

@@ -22,6 +22,8 @@ func (e *Exempt) Add(run lab.Exemptions) {
 		e.Requests.Mismatches += run.Mismatches
 		e.Requests.Waiting += run.Waiting
 		e.Requests.Starved += run.Starved
+		e.Requests.Unmodeled += run.Unmodeled
+		e.Requests.UnknownLogs += run.UnknownLogs
 	}
 }
 

@@ -102,7 +102,8 @@ func (r *recordLine) list(l *lineBuilder) {
 	l.field("term", r.Term != 0, (*number)(&r.Term))
 	// the message type, named as in the Raft paper and thesis: "RequestVote",
 	// "RequestVoteResponse", "AppendEntries", "AppendEntriesResponse", "PreVote",
-	// "PreVoteResponse", "TimeoutNow", "InstallSnapshot", or "InstallSnapshotResponse"
+	// "PreVoteResponse", "TimeoutNow", "InstallSnapshot", "InstallSnapshotResponse", "ReadIndex",
+	// or "ReadIndexResponse"
 	l.name("message", r.Message != 0, (*uint8)(&r.Message), messages)
 	// the index of the log entry involved, starting at 1. For a request, its session ID; for a read
 	// that bypassed the log, the last applied index; for force_new_cluster, the base of session IDs
@@ -116,7 +117,8 @@ func (r *recordLine) list(l *lineBuilder) {
 	// of unfinished requests. For a black box, a size in bytes, or the writes that a crash loses.
 	// For a response of a whole server, its HTTP status
 	l.field("count", r.Count != 0, (*count)(&r.Count))
-	l.field("commit", r.Commit != 0, (*number)(&r.Commit)) // the leaderCommit of a message
+	// the leaderCommit of a message, which in a ReadIndexResponse is the read index
+	l.field("commit", r.Commit != 0, (*number)(&r.Commit))
 	// depends on the kind: the vote was granted, the entries were accepted, the snapshot is
 	// complete, the log keeps the entries after a snapshot, a request in a session was executed,
 	// the fault found a target, a leadership transfer or membership change was accepted, the

@@ -233,7 +233,8 @@ func TestNamesInRecordsArePinned(t *testing.T) {
 			log_lost log_regained distrusted blocked accepted unreachable printed stalled retransmitted
 			groups_led submitted`)},
 		{names(1, raft.MessageTypeCount-1), strings.Fields(`RequestVote RequestVoteResponse AppendEntries
-			AppendEntriesResponse PreVote PreVoteResponse TimeoutNow InstallSnapshot InstallSnapshotResponse`)},
+			AppendEntriesResponse PreVote PreVoteResponse TimeoutNow InstallSnapshot InstallSnapshotResponse
+			ReadIndex ReadIndexResponse`)},
 		{names(1, raft.Configuration), []string{"noop", "command", "configuration"}},
 		{
 			[]string{record.ConnectionRefused, record.ConnectionClosed, record.Somebody, cas.String()},

@@ -44,6 +44,8 @@ func (v *Vocabulary) MessageFields(r *record.Record) string {
 		}
 	case raft.InstallSnapshotResponse:
 		fields = ifSuccess(", done, match ", ", incomplete, through ") + at
+	case raft.ReadIndexResponse:
+		fields = fmt.Sprintf(", index %d", r.Commit)
 	default: // a type that someone has added may set any of these
 		if r.Index != 0 {
 			fields = ", index " + at

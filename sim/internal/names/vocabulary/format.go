@@ -149,6 +149,8 @@ func (v *Vocabulary) Message(r *record.Record) string {
 			return fmt.Sprintf("snapshot through %d received", r.Index)
 		}
 		return fmt.Sprintf("snapshot through %d, chunk received", r.Index)
+	case raft.ReadIndexResponse:
+		return fmt.Sprintf("read index %d", r.Commit)
 	}
 	return v.DisplayName(r.Message.String())
 }

@@ -90,6 +90,8 @@ func (d *Diagram) colorOf(r *record.Record) string {
 		return "answer"
 	case raft.InstallSnapshot, raft.InstallSnapshotResponse:
 		return "snapshot"
+	case raft.ReadIndex, raft.ReadIndexResponse:
+		return "answer"
 	}
 	return "vote"
 }

@@ -178,7 +178,7 @@ func (m *mermaid) writeMessage(s *step, f *action) {
 	arrow, text := requestArrow, m.vocab.Message(r)
 	switch r.Message {
 	case raft.RequestVoteResponse, raft.PreVoteResponse, raft.AppendEntriesResponse,
-		raft.InstallSnapshotResponse:
+		raft.InstallSnapshotResponse, raft.ReadIndexResponse:
 		arrow = responseArrow
 	}
 	if r.Kind == record.Lost {

@@ -9,7 +9,7 @@ import (
 
 // isOther reports whether a type of message has no specific wording, because a user has added it
 // to raft/. Any such message may be a cause, so none is left out.
-func isOther(t raft.MessageType) bool { return t > raft.InstallSnapshotResponse }
+func isOther(t raft.MessageType) bool { return t > raft.ReadIndexResponse }
 
 // An otherMessage is a message of such a type that a server has sent to one or more servers.
 type otherMessage struct {

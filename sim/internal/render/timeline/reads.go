@@ -21,24 +21,72 @@ func (s *Printer) printReads(c *step, server *serverView) {
 	if m := &c.delivered; m.Message == raft.AppendEntriesResponse && m.Term == server.Term {
 		server.confirmed = server.confirmed.With(m.Server)
 	}
+	s.printReadIndex(c, server)
 	if r := &c.acceptedRead; r.Kind != 0 {
+		server.readsAsFollower = c.readRequest.Kind != 0
 		if c.sent.to != 0 {
 			server.confirmed = 0
 		}
 		s.printServer(c.server, fmt.Sprintf("receives %s's %s%s", record.ClientName(r.Client),
 			s.requestText(r), s.readText(c, server)))
 	} else if c.read.count > 0 {
-		still := ""
-		if server.confirmed != 0 {
-			still = fmt.Sprintf("is confirmed as leader by %s, ", names(server.confirmed))
-		}
-		s.printServer(c.server, still+s.storeText(c))
-		server.confirmed = 0
+		confirmed := takeConfirmation(server)
+		s.printServer(c.server, pick(server.readsAsFollower, "", confirmed)+s.storeText(c))
 	}
 	if c.rejectedReads.count > 0 {
-		s.printServer(c.server, "is no longer leader and rejects pending reads from "+
-			c.rejectedReads.names())
+		why := pick(server.readsAsFollower, "has lost its leader", "is no longer leader")
+		s.printServer(c.server, why+" and rejects pending reads from "+c.rejectedReads.names())
 	}
+}
+
+// takeConfirmation returns a clause that names the servers that have confirmed a leader since the
+// last call, or "".
+func takeConfirmation(server *serverView) string {
+	ids := server.confirmed
+	server.confirmed = 0
+	if ids == 0 {
+		return ""
+	}
+	return fmt.Sprintf("is confirmed as leader by %s, ", names(ids))
+}
+
+// printReadIndex prints the messages by which a follower obtains a read index.
+func (s *Printer) printReadIndex(c *step, server *serverView) {
+	switch m := &c.delivered; {
+	case m.Message == raft.ReadIndex:
+		s.printServer(c.server, fmt.Sprintf("receives %v's request for a read index%s", m.Server,
+			s.readRequestText(c, server)))
+	case m.Message == raft.ReadIndexResponse:
+		s.printServer(c.server, fmt.Sprintf("receives read index %d from %v%s", m.Commit, m.Server,
+			pick(m.Commit > server.Commit, ", which it has not committed yet", "")))
+	case c.readIndexes.to != 0:
+		s.printServer(c.server, takeConfirmation(server)+readIndexText(c, server))
+	}
+	if r := &c.readRequest; r.Kind != 0 && c.acceptedRead.Kind == 0 {
+		s.printServer(c.server, "again "+askText(r))
+	}
+}
+
+// readRequestText describes how a server handles a follower's request for a read index.
+func (s *Printer) readRequestText(c *step, server *serverView) string {
+	switch {
+	case c.readIndexes.to != 0:
+		return ", at once " + readIndexText(c, server)
+	case server.Role != raft.Leader || c.delivered.Term != server.Term:
+		return s.sprintf(", but is not the leader of %v", c.delivered.Term)
+	case c.sent.to != 0:
+		server.confirmed = 0
+	}
+	return s.readText(c, server)
+}
+
+func readIndexText(c *step, server *serverView) string {
+	return fmt.Sprintf("sends read index %d to %s%s", c.readIndex, names(c.readIndexes.reached()),
+		c.readIndexes.lossText(server))
+}
+
+func askText(r *reply) string {
+	return fmt.Sprintf("asks %v for a read index%s", r.Peer, r.lostClause())
 }
 
 // storeText names the clients whose reads the server serves from its state machine.
@@ -54,6 +102,8 @@ func (s *Printer) readText(c *step, server *serverView) string {
 		return ", which waits because the state machine has not applied anything yet"
 	case c.acceptedRead.Success && behind > 0:
 		return ", " + s.storeText(c) + fmt.Sprintf(", %d behind the commit index", behind)
+	case c.readRequest.Kind != 0:
+		return ", " + askText(&c.readRequest)
 	case c.read.count > 0:
 		return ", " + s.storeText(c) + pick(s.options.Servers > 1, " under its lease", "")
 	case c.sent.to != 0:

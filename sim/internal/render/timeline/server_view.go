@@ -28,6 +28,8 @@ type serverView struct {
 
 	confirmed raft.ServerSet // the servers that acknowledged its last leadership confirmation
 
+	readsAsFollower bool // it accepted its last read as a follower
+
 	reactions [8]reaction // the most recently printed reactions
 }
 

@@ -39,6 +39,9 @@ type step struct {
 	acceptedRead  record.Record // an accepted read
 	read          clientList    // clients whose reads were served without an entry
 	readThrough   raft.Index
+	readRequest   reply         // a follower's request for a read index
+	readIndexes   broadcast     // a leader's responses
+	readIndex     raft.Index    // the index in them
 	rejectedReads clientList    // clients whose pending reads were rejected
 	transfer      record.Record // a requested leadership transfer
 	change        record.Record // a requested membership change
@@ -327,6 +330,10 @@ func (s *Printer) gatherSent(r *record.Record) {
 		c.preVoteRequests.to = c.preVoteRequests.to.With(r.Peer)
 	case raft.PreVoteResponse:
 		c.preVoteReply = reply{Record: *r}
+	case raft.ReadIndex:
+		c.readRequest = reply{Record: *r}
+	case raft.ReadIndexResponse:
+		c.readIndexes.to, c.readIndex = c.readIndexes.to.With(r.Peer), r.Commit
 	case raft.TimeoutNow:
 		c.timeoutNow = reply{Record: *r}
 	case raft.InstallSnapshot:
@@ -389,11 +396,14 @@ func (s *Printer) onLost(r *record.Record) {
 	broadcasts := [raft.MessageTypeCount]*broadcast{
 		raft.RequestVote: &c.voteRequests, raft.PreVote: &c.preVoteRequests,
 		raft.AppendEntries: &c.sent, raft.InstallSnapshot: &c.snapshots.sent,
+		raft.ReadIndexResponse: &c.readIndexes,
 	}
 	if f := broadcasts[r.Message]; f != nil {
 		f.lose(r)
 	}
-	for _, rep := range [...]*reply{&c.preVoteReply, &c.timeoutNow, &c.vote, &c.ack} {
+	for _, rep := range [...]*reply{
+		&c.preVoteReply, &c.timeoutNow, &c.vote, &c.ack, &c.readRequest,
+	} {
 		if rep.Message == r.Message && rep.Number == r.Number {
 			rep.lost, rep.retransmitted = r.Text, r.Bound != 0
 		}

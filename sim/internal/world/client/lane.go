@@ -152,3 +152,6 @@ func (l *Lane) End(outcome record.Outcome, session raft.Index) {
 		l.Server, l.anyServer = l.writeServer, false
 	}
 }
+
+// ForgetServer makes the choice of the next server independent of earlier requests.
+func (l *Lane) ForgetServer() { l.Server, l.lastServer = raft.None, raft.None }

@@ -76,3 +76,14 @@ func (n *Network) sendClient(
 	}
 	return c.send(profile, fault, draw, now, bytes)
 }
+
+// InRegionOf returns the servers that are placed in a client's region.
+func (n *Network) InRegionOf(client uint32) (servers raft.ServerSet) {
+	region := n.clients.endpoints[client].region
+	for _, place := range n.config.Places {
+		if place.Server != raft.None && place.Region == region {
+			servers = servers.With(place.Server)
+		}
+	}
+	return servers
+}

@@ -117,7 +117,7 @@ func (n *Network) Reset(config Config, seed uint64, members raft.ServerSet, clie
 			n.links[from][to] = link{sender: sender{stream: random.NewStream(seed, identity)}}
 		}
 	}
-	if len(config.Differences) > 0 {
+	if len(config.Differences)+len(config.Places) > 0 {
 		n.assignProfiles(members)
 	}
 	n.resetExceptions()

@@ -133,6 +133,7 @@ function describeMessage(run, r, { entry, term, through }) {
     AppendEntries: [r.count && entry ? `${count} after ${entry}` : count],
     AppendEntriesResponse: [r.success ? `accepted ${through}`.trim() : "rejected" + (entry && " at " + entry)],
     InstallSnapshot: [through], InstallSnapshotResponse: [through, r.success ? "complete" : "incomplete"],
+    ReadIndexResponse: ["read index " + (r.commit || 0)],
   };
   return [run.own(r.message), term, ...fields[r.message] || []];
 }

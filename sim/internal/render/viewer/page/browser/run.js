@@ -72,6 +72,8 @@ function typeOf(record, isNews) {
     case "AppendEntriesResponse": return isNews ? "answer" : "heartbeat";
     case "InstallSnapshot":
     case "InstallSnapshotResponse": return "snapshot";
+    case "ReadIndex":
+    case "ReadIndexResponse": return "read";
   }
   return "vote";
 }
