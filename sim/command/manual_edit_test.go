@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"os/exec"
@@ -15,55 +16,70 @@ import (
 )
 
 var (
-	// sourceEdit matches the link to a source file, and the diff that a page then tells the reader to apply.
-	sourceEdit = regexp.MustCompile("\\]\\(([^()]+\\.go)\\)[^`]*```diff\n([^`]*)```")
-	// savedTest matches a Go test that a page tells the reader to save, and its name.
-	savedTest = regexp.MustCompile("Save this as\\s`(\\S+_test\\.go)`[^`]*```go\n([^`]*)```")
+	// fencedStep matches the text before a fenced block, the block's language, and its contents.
+	fencedStep = regexp.MustCompile("(?s)(.*?)```(\\w*)\n(.*?)```")
+	// editedFile matches a link to a source file, or the path of one that the reader has created.
+	editedFile = regexp.MustCompile("(?:\\]\\(([^()]+\\.go)\\)|`(\\w+/\\S+\\.go)`)[^`]*$")
+	// savedFile matches the name under which a page tells the reader to save a block.
+	savedFile = regexp.MustCompile("Save this as\\s`(\\S+)`")
+	shellWord = regexp.MustCompile(`'[^']*'|\S+`)
 )
 
-// checkEditedSessions checks the sessions that follow a page's edit of the source, and returns the page,
-// rewritten if -update is set. They run in a copy of the repository, and so only with RAFTKV_DEEP or -update.
+// checkEditedSessions follows a page that edits the source, and checks the sessions after its first edit. They run in a
+// copy of the repository, and so only with RAFTKV_DEEP or -update. It returns the page, rewritten if -update is set.
 func checkEditedSessions(t *testing.T, top, name, page string) string {
 	t.Helper()
-	edit := sourceEdit.FindStringSubmatch(page)
-	if (edit != nil) != strings.Contains(page, "```diff\n") {
+	if !strings.Contains(page, "```diff\n") {
+		return page
+	}
+	clone, isEdited, runs := copyModule(t, top), false, deeptest.Deep || golden.Update()
+	return fencedStep.ReplaceAllStringFunc(page, func(step string) string {
+		parts := fencedStep.FindStringSubmatch(step)
+		before, language, block := parts[1], parts[2], parts[3]
+		switch saved := savedFile.FindStringSubmatch(before); {
+		case language == "diff":
+			file := fileOfDiff(t, name, before)
+			writeBelow(t, clone, file, applyDiff(t, contents(t, filepath.Join(clone, file)), block))
+			isEdited = true
+		case saved != nil:
+			writeBelow(t, clone, saved[1], block)
+			if runs && !isEdited && strings.HasSuffix(saved[1], "_test.go") {
+				if out, ok := runIn(t, clone, "go test ./"+filepath.Dir(saved[1])); !ok {
+					t.Errorf("%s fails before the edit:\n%s", saved[1], out)
+				}
+			}
+		case runs && isEdited && strings.HasPrefix(block, "$ "):
+			return strings.Replace(step, block, checkSessionIn(t, clone, block), 1)
+		}
+		return step
+	})
+}
+
+// fileOfDiff returns the path of the file that the text before a diff names.
+func fileOfDiff(t *testing.T, page, before string) string {
+	t.Helper()
+	file := editedFile.FindStringSubmatch(before)
+	if file == nil {
 		t.Fatal("a diff must follow a link to its file")
 	}
-	if edit == nil {
-		return page
+	return cmp.Or(file[2], filepath.Join(filepath.Dir(page), file[1]))
+}
+
+// checkSessionIn runs a session in dir and returns it, rewritten if -update is set.
+func checkSessionIn(t *testing.T, dir, block string) string {
+	t.Helper()
+	command, want, _ := strings.Cut(strings.TrimPrefix(block, "$ "), "\n")
+	out, _ := runIn(t, dir, command)
+	printed, excerpt := strings.Split(out, "\n"), strings.Split(want, "\n")
+	if matchesExcerpt(printed, excerpt) {
+		return block
 	}
-	file := filepath.Join(filepath.Dir(name), edit[1])
-	edited := applyDiff(t, contents(t, filepath.Join(top, file)), edit[2])
-	if !deeptest.Deep && !golden.Update() {
-		return page
+	renewed, err := renewExcerpt(printed, excerpt)
+	if err != nil || !golden.Update() {
+		t.Errorf("%s prints\n%s\nthe manual says\n%s", command, out, want)
+		return block
 	}
-	clone := copyModule(t, top)
-	if test := savedTest.FindStringSubmatch(page); test != nil {
-		writeBelow(t, clone, test[1], test[2])
-		if out, ok := runIn(t, clone, "go test ./"+filepath.Dir(test[1])); !ok {
-			t.Errorf("%s fails before the edit:\n%s", test[1], out)
-		}
-	}
-	writeBelow(t, clone, file, edited)
-	_, rest, _ := strings.Cut(page, edit[0])
-	for _, block := range fenced(rest) {
-		command, want, _ := strings.Cut(strings.TrimPrefix(block, "$ "), "\n")
-		if !strings.HasPrefix(block, "$ ") {
-			continue
-		}
-		out, _ := runIn(t, clone, command)
-		printed, excerpt := strings.Split(out, "\n"), strings.Split(want, "\n")
-		if matchesExcerpt(printed, excerpt) {
-			continue
-		}
-		renewed, err := renewExcerpt(printed, excerpt)
-		if err != nil || !golden.Update() {
-			t.Errorf("%s prints\n%s\nthe manual says\n%s", command, out, want)
-			continue
-		}
-		page = strings.Replace(page, block, "$ "+command+"\n"+strings.Join(renewed, "\n"), 1)
-	}
-	return page
+	return "$ " + command + "\n" + strings.Join(renewed, "\n")
 }
 
 // applyDiff returns source with a diff applied, whose old lines must occur once.
@@ -110,7 +126,10 @@ func writeBelow(t *testing.T, dir, name, text string) {
 // runIn runs a command in dir, and returns its output and whether it has succeeded.
 func runIn(t *testing.T, dir, command string) (output string, ok bool) {
 	t.Helper()
-	words := strings.Fields(command)
+	words := shellWord.FindAllString(command, -1)
+	for i := range words {
+		words[i] = strings.Trim(words[i], "'")
+	}
 	cmd := exec.CommandContext(t.Context(), words[0], words[1:]...)
 	cmd.Dir = dir
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_") })

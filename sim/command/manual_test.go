@@ -55,7 +55,9 @@ func TestSessions(t *testing.T) {
 	}
 	for name, text := range pages(t) {
 		t.Run(name, func(t *testing.T) {
-			if name != "README.md" && name != "sim/docs/getting-started.md" && !golden.Update() {
+			isQuick := name == "README.md" || name == "sim/docs/getting-started.md" ||
+				name == "sim/docs/testing/changing-raft.md" // only its diffs are applied
+			if !isQuick && !golden.Update() {
 				deeptest.Only(t, "many sessions run studies or build sim")
 			}
 			now, leave := text, saveExamples(t, text)
