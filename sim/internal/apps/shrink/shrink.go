@@ -10,6 +10,7 @@
 //	try.go       testing whether a candidate fails in the same way
 //	parts.go     removing parts and reducing numbers
 //	smaller.go   removing servers, clients, and requests
+//	single.go    keeping one fault, with an event trigger
 //	seeds.go     shrinking other runs with the same failure
 //	freeze.go    making the random choices of a run explicit; recorder.go collects them
 //	round.go     shortening and rounding times
@@ -267,6 +268,9 @@ func (h *shrinker) runStrategy(a strategy) {
 func (h *shrinker) refine() {
 	for range 2 {
 		h.removeParts()
+		if h.singleFault() {
+			h.removeParts()
+		}
 		h.round()
 	}
 	h.updateSmallest()
