@@ -146,7 +146,7 @@ func (r *records) failure() (export.Focus, error) {
 	if err != nil {
 		return export.Focus{}, err
 	}
-	v := new(lab.Lab).Run(s, *s.Seed, nil).Violation
+	v := r.controls.Attach(new(lab.Lab)).Run(s, *s.Seed, nil).Violation
 	if v == nil {
 		return export.Focus{}, nil
 	}
@@ -172,7 +172,7 @@ func (r *records) page() func(io.Writer, export.Focus) error {
 		if saved.dir == "" {
 			saved.Hash = "" // only a results directory must reproduce its trace hash
 		}
-		return writePage(w, s, saved.Hash, focus)
+		return writePage(w, s, saved.Hash, r.controls, focus)
 	}
 }
 
@@ -193,8 +193,10 @@ func (r *records) writeLogs(w io.Writer, focus export.Focus) (playErr error) {
 
 // writePage runs s, which must have a seed, and writes its HTML report. If hash is not empty, it
 // must match the run's trace hash.
-func writePage(w io.Writer, s *scenario.Scenario, hash string, focus export.Focus) error {
-	var l lab.Lab
+func writePage(
+	w io.Writer, s *scenario.Scenario, hash string, controls *lab.Controls, focus export.Focus,
+) error {
+	l := controls.Attach(new(lab.Lab))
 	result := l.Run(s, *s.Seed, nil)
 	if hash != "" && result.Hash.String() != hash {
 		return errors.New("this run was saved by another version of sim and replays differently " +

@@ -81,21 +81,26 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 		marked.WriteString("\nThe timeline again, from shortly before the first violation:\n")
 	}
 	printer := timeline.New(&marked, o)
+	again := timelimit.Lab{Unread: lab.Unread{Identity: true}}
 	if stop != (lab.Stop{}) {
-		new(lab.Lab).RunUntil(s, result.Seed, stop, printer.Observe)
+		newObserver().RunUntil(s, result.Seed, stop, printer.Observe)
 	} else if kept := capture.Of(result); kept.IsComplete() {
 		kept.Play(printer.Observe)
-	} else if new(timelimit.Lab).Run(s, result.Seed, printer.Observe).Hash != result.Hash {
+	} else if again.Run(s, result.Seed, printer.Observe).Hash != result.Hash {
 		return // the run is nondeterministic, and the verdict is about the first one
 	}
 	_ = printer.Close() // writes to memory
 	k.held.text, k.evidence = marked, result.Evidence(k.shell.width)
 }
 
+// newObserver returns a Lab for runs whose identity is not needed, which saves their control runs.
+func newObserver() *lab.Lab { return &lab.Lab{Unread: lab.Unread{Identity: true}} }
+
 // foresee returns the result of a run whose timeline will be paced by -follow, and therefore cannot
 // be held back.
-func foresee(s *scenario.Scenario, seed uint64) *lab.Result {
-	result := (&timelimit.Lab{Thorough: true, Record: true}).Run(s, seed, nil)
+func (sh *shell) foresee(s *scenario.Scenario, seed uint64) *lab.Result {
+	thorough := timelimit.Lab{Thorough: true, Record: true, Controls: &sh.controls}
+	result := thorough.Run(s, seed, nil)
 	result.Explain(s)
 	return &result
 }

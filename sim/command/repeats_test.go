@@ -63,17 +63,31 @@ func TestRunsPerFailure(t *testing.T) {
 	mustWrite(t, "case.toml", random)
 
 	// The identity of a lost write needs five runs without losses and four controls. That of a hang
-	// needs a run without faults and, because that hangs too, its goroutines at the first write. A
-	// sweep confirms the identity, and a single run only the trace.
-	for protocol, repetitions := range map[string]int{hang: 2, lostWrite: 9} {
-		for line, want := range map[string]int{
-			"case.toml@1 -out run": 2 + repetitions, "sweep case.toml -seeds 1 -j 1": 2 + 2*repetitions,
+	// needs a run without faults and, because that hangs too, its goroutines at the first write.
+	// No command makes those runs twice, and a saved run holds the results of the first nine.
+	for protocol, needs := range map[string]struct{ first, saved int }{hang: {2, 2}, lostWrite: {9, 0}} {
+		for _, c := range []struct {
+			line string
+			want int
+		}{
+			{"case.toml@1 -out run" + protocol, 2 + needs.first},
+			{"sweep case.toml -seeds 1 -j 1" + protocol, 2 + needs.first},
+			{"replay case.toml@1" + protocol, 2 + needs.first},
+			{"replay run -q", 2 + needs.saved},
+			{"replay run/scenario.toml -json", 2 + needs.saved},
+			{"replay results/latest", 3 + needs.saved},
 		} {
 			*runs = 0
-			expectExit(t, exitViolation, line+protocol)
-			if *runs != want {
-				t.Errorf("sim %s%s: %d runs, want %d", line, protocol, *runs, want)
+			expectExit(t, exitViolation, c.line)
+			if *runs != c.want {
+				t.Errorf("sim %s: %d runs, want %d", c.line, *runs, c.want)
 			}
+		}
+		_, recalled, _ := typed("replay run -q")
+		mustWrite(t, "results/old.toml", contents(t, "run/scenario.toml"))
+		*runs = 0
+		if _, tested, _ := typed("replay results/old.toml -q"); tested != recalled || *runs != 2+needs.first {
+			t.Errorf("without result.json, %d runs give\n%s\nwant\n%s", *runs, tested, recalled)
 		}
 		for _, file := range []string{"trace.jsonl", "history.jsonl"} {
 			if contents(t, "results/latest/"+file) != contents(t, "run/"+file) {

@@ -121,7 +121,7 @@ func openReport(sh *shell, s *scenario.Scenario, stop lab.Stop) error {
 		return fmt.Errorf("-view: %w", err)
 	}
 	html, _ := export.Lookup("html")
-	write := func(w io.Writer) error { return writePage(w, s, "", focus) }
+	write := func(w io.Writer) error { return writePage(w, s, "", &sh.controls, focus) }
 	if err := sh.create("-view", path, kindOf(html), write); err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (r *replayer) execute(
 		sinks.addMarkedTimeline(sh, s, *s.Seed, flags, out)
 		defer sinks.held.release() // even if the simulator panics
 	}
-	thorough := lab.Lab{Thorough: true}
+	thorough := sh.controls.Attach(&lab.Lab{Thorough: true})
 	sinks.watch(thorough.HasViolation)
 	walk := thorough.Walk(s, *s.Seed, sinks.observe())
 	if r.breaks {
@@ -189,7 +189,7 @@ func (r *replayer) execute(
 		return exitPass, err
 	case moment.Result == nil:
 		if r.saved.Saved != (scenario.Saved{}) {
-			whole := (&timelimit.Lab{Thorough: true}).Run(s, *s.Seed, nil)
+			whole := (&timelimit.Lab{Thorough: true, Controls: &sh.controls}).Run(s, *s.Seed, nil)
 			r.saved.warnIfChanged(sh, &whole)
 		}
 		return exitPass, nil
@@ -214,7 +214,7 @@ func resultSoFar(moment *lab.Moment, seed uint64) *lab.Result {
 
 // lastEvent returns the number of the last event before the stop.
 func lastEvent(s *scenario.Scenario, stop lab.Stop) uint64 {
-	return new(lab.Lab).RunUntil(s, *s.Seed, stop, nil).World.Event
+	return newObserver().RunUntil(s, *s.Seed, stop, nil).World.Event
 }
 
 // show prints the state at which a run has stopped.

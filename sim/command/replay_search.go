@@ -18,7 +18,7 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 		return 0
 	}
 	defer sh.during("looking for the saved failure")()
-	result := (&timelimit.Lab{Thorough: true}).Run(s, *s.Seed, nil)
+	result := (&timelimit.Lab{Thorough: true, Controls: &sh.controls}).Run(s, *s.Seed, nil)
 	if !replay.NeedsSearch(s, r.saved.Saved, &result) {
 		return 0
 	}
@@ -41,5 +41,8 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 		})
 	}
 	r.searched = replay.Search(s, r.saved.Saved, &result, budget)
+	if r.searched.Failing != nil {
+		sh.controls = r.searched.Controls
+	}
 	return stop.caught()
 }

@@ -145,11 +145,11 @@ func (o *runOptions) runOnceOrTwice(
 	defer o.duringRun(sh, s)()
 	sink := sinks.observe()
 	if !o.verify {
-		thorough := timelimit.Lab{Thorough: true, Record: true}
+		thorough := timelimit.Lab{Thorough: true, Record: true, Controls: &sh.controls}
 		sinks.watch(thorough.HasViolation)
 		return thorough.Run(s, seed, sink)
 	}
-	result, difference := timelimit.Verify(s, seed, sink)
+	result, difference := timelimit.Verify(&sh.controls, s, seed, sink)
 	if difference != nil {
 		result.Status = lab.Nondeterministic
 		sh.tell("sim: %s", lab.Describe(difference))

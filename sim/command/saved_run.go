@@ -46,7 +46,7 @@ func (saved *savedRun) isNondeterministic(sh *shell, s *scenario.Scenario, r *la
 		return true
 	}
 	defer sh.during("checking that the run is deterministic")()
-	_, difference := timelimit.Verify(s, *s.Seed, nil)
+	_, difference := timelimit.Verify(&sh.controls, s, *s.Seed, nil)
 	if difference != nil {
 		sh.tell("sim: %s", lab.Describe(difference))
 	}

@@ -36,7 +36,8 @@ type shell struct {
 	silence *silence
 	overrun *overrun // nil unless a sweep or a study has a budget
 
-	warned []string // the warnings that load has printed
+	warned   []string     // the warnings that load has printed
+	controls lab.Controls // of the run that the command examines
 
 	// sleeper, if not nil, replaces the real-time wait in sleep.
 	sleeper func(d time.Duration, end <-chan struct{})

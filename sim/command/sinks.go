@@ -135,7 +135,7 @@ func (k *sinks) addMarkedTimeline(
 	k.out, k.flags, k.shell = out, o, sh
 	switch {
 	case o.speed != 0:
-		result := foresee(s, seed)
+		result := sh.foresee(s, seed)
 		k.follower = newFollower(sh, o.speed, out)
 		k.timeline = timeline.New(&k.follower.text, o.timelineFor(sh, s, result))
 		if !o.verbose {

@@ -150,10 +150,14 @@ func (o *scenarioOptions) findRun(
 			return nil, saved, err
 		}
 		saved = savedRun{Saved: dir.Saved(), dir: name, sources: dir.Sources}
+		sh.controls = results.ControlsIn(name)
 		return dir.Scenario.Seeded(dir.Seed), saved, nil
 	}
 	resolved, err := o.load(sh)
 	saved = savedIn(o.scenario, resolved)
+	if filepath.Base(o.scenario) == results.ScenarioFile && !saved.Overridden {
+		sh.controls = results.ControlsIn(filepath.Dir(o.scenario))
+	}
 	switch {
 	case err != nil:
 		return nil, saved, err
@@ -183,16 +187,18 @@ type records struct {
 	file   *os.File // nil for a scenario
 
 	// run returns the scenario that reproduces the records. It is nil for a trace file.
-	run func() (*scenario.Scenario, savedRun, error)
+	run      func() (*scenario.Scenario, savedRun, error)
+	controls *lab.Controls // of that run
 }
 
 // openRecords opens the records of the named run. It ignores environment variables, so that only
 // the command line determines the run.
 func openRecords(name string, set []scenario.Assignment) (records, error) {
-	r := records{name: name}
+	sh := new(shell)
+	r := records{name: name, controls: &sh.controls}
 	r.run = func() (*scenario.Scenario, savedRun, error) {
 		o := scenarioOptions{setOptions: setOptions{set: set}}
-		return o.findRun(new(shell), name)
+		return o.findRun(sh, name)
 	}
 	path := name
 	if isSavedRun(name) {
@@ -203,7 +209,7 @@ func openRecords(name string, set []scenario.Assignment) (records, error) {
 		s, _, err := r.run()
 		if err == nil {
 			r.header = results.HeaderOf(s, *s.Seed)
-			r.play = trace.FromRun(func(k record.Sink) { new(lab.Lab).Run(s, *s.Seed, k) })
+			r.play = trace.FromRun(func(k record.Sink) { newObserver().Run(s, *s.Seed, k) })
 		}
 		return r, err
 	}

@@ -66,7 +66,7 @@ func (r *replayer) stepThrough(
 	sh *shell, s *scenario.Scenario, stop lab.Stop, out *bufio.Writer,
 ) (int, error) {
 	p := stepper{sh: sh, scenario: s, flags: r, out: out, landmarks: landmarks{}}
-	p.whole = new(lab.Lab).Run(s, *s.Seed, p.landmarks.observe)
+	p.whole = sh.controls.Attach(new(lab.Lab)).Run(s, *s.Seed, p.landmarks.observe)
 	for i := range p.whole.Violations {
 		p.landmarks["v"] = append(p.landmarks["v"], p.whole.Violations[i].Event)
 	}
@@ -188,7 +188,8 @@ func (p *stepper) begin() {
 	p.sinks = sinks{}
 	p.sinks.addTimeline(p.sh, p.scenario, p.flags.timelineOptions, p.out)
 	observe := p.sinks.observe()
-	p.walk = new(lab.Lab).Walk(p.scenario, *p.scenario.Seed, func(r *record.Record) {
+	l := p.sh.controls.Attach(new(lab.Lab))
+	p.walk = l.Walk(p.scenario, *p.scenario.Seed, func(r *record.Record) {
 		if len(p.event) > 0 && p.event[0].Event != r.Event {
 			p.event = p.event[:0]
 		}

@@ -44,7 +44,7 @@ func (f *firstFailingRun) save(t *testing.T, c *Cluster) {
 	}
 	f.isTried = true
 	s := c.run.Scenario()
-	if r := verify(s); r.Violation != nil && canReplay(s, &r.Result) == nil {
+	if r := verify(s, lab.Controls{}); r.Violation != nil && canReplay(s, &r.Result) == nil {
 		f.path, _ = failureDirOf(t).write("", s, &r.Result) // the report meets the same error
 		stateOf(t).replayed.Store(f.path, true)
 	}
@@ -65,7 +65,7 @@ const callsMax = 100
 func (c *Cluster) report(t *testing.T, flags string) {
 	t.Helper()
 	s, calls := c.run.Scenario(), c.run.Calls()
-	r := verify(s)
+	r := verify(s, lab.Controls{})
 	lines := []string{fmt.Sprintf("the test made %s:", text.Count(len(calls), "call"))}
 	if earlier := len(calls) - callsMax; earlier > 0 {
 		calls = append([]string{"... (the scenario has them all)"}, calls[earlier:]...)

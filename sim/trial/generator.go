@@ -211,7 +211,7 @@ func (g *Generator) runCached(s *scenario.Scenario) *verifiedResult {
 	if len(g.runs) == runsMax {
 		clear(g.runs)
 	}
-	r := verify(s)
+	r := verify(s, lab.Controls{})
 	g.runs[file] = &r
 	return &r
 }

@@ -5,6 +5,7 @@ import (
 
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 
@@ -32,14 +33,14 @@ func budgetFor(n int) replay.Budget {
 // reports the first that fails.
 func (f failureDir) recheck(t *testing.T, s scenario.Resolved, path string, budget replay.Budget) {
 	t.Helper()
-	r := verify(s.Scenario)
+	r := verify(s.Scenario, lab.Controls{})
 	isHidden := r.IsKnownFailure()
 	var searched replay.Outcome
 	if r.difference == nil && replay.NeedsSearch(s.Scenario, s.Saved, &r.Result) {
 		searched = replay.Search(s.Scenario, s.Saved, &r.Result, budget)
 	}
 	if similar := searched.Failing; similar != nil {
-		if r = verify(similar); !r.IsKnownFailure() {
+		if r = verify(similar, searched.Controls); !r.IsKnownFailure() {
 			path = f.save(t, similar, &r.Result)
 		}
 	}

@@ -22,8 +22,8 @@ type verifiedResult struct {
 
 // verify runs a scenario with its seed twice, because the implementation under test may be
 // nondeterministic, for example by iterating over a map.
-func verify(s *scenario.Scenario) verifiedResult {
-	r, difference := timelimit.Verify(s, *s.Seed, nil)
+func verify(s *scenario.Scenario, known lab.Controls) verifiedResult {
+	r, difference := timelimit.Verify(&known, s, *s.Seed, nil)
 	if r.Status != lab.Pass && !r.IsKnownFailure() && difference == nil {
 		r.Explain(s)
 	}

@@ -37,7 +37,7 @@ func search(
 	case failed != nil:
 		failing := failingScenario(s, failed)
 		path := saved.save(t, failing, failed)
-		if again := verify(failing); !again.passed() {
+		if again := verify(failing, lab.ControlsOf(failed)); !again.passed() {
 			t.Error(again.report(path, s.Cluster.Server.Protocol))
 			return
 		}

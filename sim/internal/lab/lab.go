@@ -72,6 +72,7 @@ type Lab struct {
 
 	spares          func(path string) bool // see [world.World.SpareFiles]
 	keepsGoroutines bool                   // see [Lab.takeGoroutines]
+	controls        *Controls              // may be nil
 	recorded
 }
 
@@ -236,6 +237,7 @@ func (l *Lab) hasFailed(name string) bool {
 
 func (l *Lab) finish(s *scenario.Scenario, seed uint64, ending record.Ending) Result {
 	l.finishChecks(ending)
+	l.recallControls()
 	return l.result(s, seed, ending)
 }
 
@@ -387,6 +389,13 @@ func (l *Lab) checksOff(s *scenario.Scenario) check.Set {
 // and the first difference between the two runs, or nil if they are identical. If sink is not nil,
 // it receives every record of the first run.
 func Verify(s *scenario.Scenario, seed uint64, sink record.Sink) (Result, *timeline.Difference) {
+	return new(Controls).Verify(s, seed, sink)
+}
+
+// Verify is like the function [Verify], but uses and fills c.
+func (c *Controls) Verify(
+	s *scenario.Scenario, seed uint64, sink record.Sink,
+) (Result, *timeline.Difference) {
 	var result *Result
 	second := func(compare record.Sink) {
 		(&Lab{Unread: Unread{Identity: true}}).Run(s, seed, compare)
@@ -396,7 +405,7 @@ func Verify(s *scenario.Scenario, seed uint64, sink record.Sink) (Result, *timel
 			second(compare) // Diff replays both runs to describe a difference
 			return
 		}
-		thorough := Lab{Thorough: true}
+		thorough := Lab{Thorough: true, controls: c}
 		firstResult := thorough.Run(s, seed, func(r *record.Record) {
 			compare(r)
 			if sink != nil {

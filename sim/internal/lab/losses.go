@@ -1,6 +1,8 @@
 package lab
 
 import (
+	"slices"
+
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/postmortem"
@@ -48,6 +50,11 @@ func (e *wholeExplainer) testLossless(v *check.Violation) postmortem.Lossless {
 	if !e.log.HasLosses(v.Event) {
 		return postmortem.FailsAlike
 	}
+	return postmortem.Lossless(slices.Index(losslessNames, e.lossTestOf(v).Lossless))
+}
+
+// runControls implements testLossless for a violation that follows a loss.
+func (e *wholeExplainer) runControls(v *check.Violation) postmortem.Lossless {
 	first, suspect := e.log.FirstLoss(), e.log.SuspectLoss(v)
 	if e.recursWithoutLosses(v, first) {
 		return postmortem.FailsAlike
@@ -103,15 +110,25 @@ func (e *wholeExplainer) testLosses(v *check.Violation, events uint64) postmorte
 	if tested.Lossless != postmortem.Passes && tested.Lossless != postmortem.FailsOtherwise {
 		return tested
 	}
+	t := e.lossTestOf(v)
+	if !t.Narrowed {
+		e.narrow(t, v, events)
+	}
+	tested.Harmless, tested.IsCutShort = t.Harmless, t.CutShort
+	return tested
+}
+
+// narrow completes t, the test of v, with the files whose losses are harmless.
+func (e *wholeExplainer) narrow(t *LossTest, v *check.Violation, events uint64) {
 	spent := uint64(0)
-	tested.Harmless = e.log.HarmlessFiles(v, func(spares func(string) bool) bool {
+	t.Harmless = e.log.HarmlessFiles(v, func(spares func(string) bool) bool {
 		if spent+events > narrowingEvents {
-			tested.IsCutShort = true
+			t.CutShort = true
 			return false
 		}
 		other := e.repeat(&Lab{spares: spares}, e.scenario)
 		spent += other.events
 		return e.recurs(other, v)
 	})
-	return tested
+	t.Narrowed = true
 }

@@ -73,6 +73,7 @@ func (r *Result) json(wall int64, err error) []byte {
 		RecoveryNS: int64(r.Recovery),
 		Symptoms:   r.Symptoms,
 		Findings:   r.Findings,
+		LossTests:  r.savedLossTests(),
 		Choices:    r.Choices,
 		Known:      r.IsKnownFailure(), OtherFailures: r.OtherFailures,
 	}
@@ -185,6 +186,8 @@ type jsonResult struct {
 	Symptoms []string `json:"symptoms,omitempty"`
 	// the different failures of whole servers, beginning with that of the first violation
 	Findings []Finding `json:"findings,omitempty"`
+	// the results of their control runs, which a replay reuses; only in result.json
+	LossTests []LossTest `json:"loss_tests,omitempty"`
 	// the value of each choice in the description of a whole server
 	Choices map[string]string `json:"choices,omitempty"`
 	// true if the description lists all failures; else omitted

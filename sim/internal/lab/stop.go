@@ -122,7 +122,7 @@ func (w *Walk) firstViolation() *check.Violation {
 		return v
 	}
 	if l.Thorough && w.wrongRead == nil && l.checker.HasWrongRead("") {
-		w.wrongRead = new(Lab).Run(w.scenario, w.seed, nil).Violation
+		w.wrongRead = l.controls.Attach(new(Lab)).Run(w.scenario, w.seed, nil).Violation
 	}
 	if w.wrongRead == nil || w.wrongRead.Event > l.world.Event() {
 		return nil

@@ -19,6 +19,8 @@ type Outcome struct {
 	Passed  int    // similar runs that pass
 	Others  []lab.OtherFailure
 
+	Controls lab.Controls // of Failing
+
 	saved      scenario.Saved
 	best       relevance // of Failing, or else of the saved run
 	isOriginal bool      // Failing is the run of [scenario.Saved].Origin
@@ -74,6 +76,7 @@ func (o *Outcome) add(a attempt) (isFound bool) {
 	}
 	if found > o.best {
 		o.best, o.Failing, o.Stuck, o.isOriginal = found, a.failing, a.stuck, a.isOriginal
+		o.Controls = a.controls
 	}
 	return found == savedFailure
 }

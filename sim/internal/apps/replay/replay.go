@@ -100,7 +100,8 @@ type attempt struct {
 	stuck   string             // as in [lab.Result]
 	failing *scenario.Scenario // nil if the run does not count as a failure
 
-	other *lab.OtherFailure // see otherOf
+	other    *lab.OtherFailure // see otherOf
+	controls lab.Controls      // of failing
 
 	passed, isOriginal bool
 }
@@ -120,6 +121,7 @@ func try(l *timelimit.Lab, v variant, saved scenario.Saved, events uint64) attem
 	if !v.reproduces(failure, &r) {
 		return a
 	}
+	a.controls = lab.ControlsOf(&r)
 	if v.onlySeed && len(r.Symptoms) > 0 { // the scenario is valid, and a second run is slow
 		if a.failing, a.other = v.scenario, otherOf(saved, &r); a.other != nil {
 			a.other.Seed = r.Seed
@@ -128,7 +130,7 @@ func try(l *timelimit.Lab, v variant, saved scenario.Saved, events uint64) attem
 	}
 	// The run will be saved to a file, so check that the file is valid and reproduces the failure.
 	if s, err := scenario.Parse("", v.scenario.TOML()); err == nil {
-		thorough := timelimit.Lab{Thorough: true}
+		thorough := timelimit.Lab{Thorough: true, Controls: &a.controls}
 		if again := thorough.Run(s, *s.Seed, nil); v.reproduces(failure, &again) {
 			a.failing, a.other = s, otherOf(saved, &again)
 		}

@@ -217,7 +217,8 @@ func (r *Report) Rerun() {
 			if r.OnRerun != nil {
 				r.OnRerun(p.subject, seed)
 			}
-			again := p.subject.asStored().run(&timelimit.Lab{Record: true}, seed)
+			sim := timelimit.Lab{Record: true, Controls: &g.Shortest.controls}
+			again := p.subject.asStored().run(&sim, seed)
 			g.Rerun = &again
 			g.leaksState = false
 			if g.Differs() && !r.Merged { // merged runs may come from other machines

@@ -93,7 +93,8 @@ type Line struct {
 	// the blocks of a whole server's source that ran; present only with guest.coverpkg
 	Covered gocover.Set `json:"covered,omitzero"`
 
-	counts []markCount // replaces Marks in a line that is neither written nor kept
+	counts   []markCount  // replaces Marks in a line that is neither written nor kept
+	controls lab.Controls // for the rerun; empty in a line that was read from a file
 }
 
 // A markCount is the number of occurrences of a coverage point in one run.
@@ -156,7 +157,8 @@ func unnamedLineOf(r *lab.Result) *Line {
 		NemesisSpent: r.NemesisSpent, RecoveryNS: int64(r.Recovery),
 		Covered: gocover.Of(r), Symptoms: r.Symptoms, Known: r.IsKnownFailure(),
 		Findings: r.Findings, Choices: r.Choices, Exempt: r.Exempt,
-		Idle: make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
+		controls: lab.ControlsOf(r),
+		Idle:     make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
 	}
 	for m, times := range &r.Marks {
 		if times > 0 {

@@ -325,6 +325,7 @@ type SavedRun struct {
 	status    lab.Status
 	version   int        // the simulation version; 0 in the results of early releases
 	violation *Violation // nil if there was no violation
+	lossTests []lab.LossTest
 }
 
 // A Violation is the first violation of a saved run.
@@ -341,6 +342,12 @@ type Violation struct {
 func ViolationIn(dir string) (*Violation, error) {
 	folder, err := readResult(dir)
 	return folder.violation, err
+}
+
+// ControlsIn returns the results of the control runs that are saved in dir, if there are any.
+func ControlsIn(dir string) lab.Controls {
+	saved, _ := readResult(dir)
+	return lab.SavedControls(saved.Hash, saved.lossTests)
 }
 
 // Read reads a directory that [Write] created. An error names the invalid file and the problem.
@@ -423,6 +430,8 @@ func readResult(dir string) (SavedRun, error) {
 		Simulation int        `json:"simulation_version"`
 		TraceHash  string     `json:"trace_hash"`
 		Violation  *Violation `json:"violation"`
+
+		LossTests []lab.LossTest `json:"loss_tests"`
 	}
 	if err := json.Unmarshal(data, &result); err != nil || result.Format != lab.ResultFormat {
 		return SavedRun{}, fmt.Errorf("%s is not a valid result file", path)
@@ -440,7 +449,7 @@ func readResult(dir string) (SavedRun, error) {
 	return SavedRun{
 		Seed: seed, Hash: result.TraceHash, Sources: result.Sources,
 		name: result.Scenario, status: result.Status, version: result.Simulation,
-		violation: result.Violation,
+		violation: result.Violation, lossTests: result.LossTests,
 	}, nil
 }
 

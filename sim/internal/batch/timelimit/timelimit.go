@@ -18,7 +18,8 @@ type Lab struct {
 	Thorough bool
 	Inspect  bool // enables valid_state alone
 	Unread   lab.Unread
-	Record   bool // gives each result of whole servers a [capture.Recording]
+	Record   bool          // gives each result of whole servers a [capture.Recording]
+	Controls *lab.Controls // may be nil
 
 	lab *lab.Lab // nil before the first run and after a guest hangs
 }
@@ -30,6 +31,7 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) lab.Resul
 	}
 	l.lab.Thorough, l.lab.Blind = l.Thorough, !l.Thorough && !l.Inspect
 	l.lab.Unread = l.Unread
+	l.Controls.Attach(l.lab)
 	if s.Cluster.Server.Protocol == "" {
 		return l.lab.Run(s, seed, sink)
 	}
@@ -57,12 +59,12 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) lab.Resul
 // HasViolation is like [lab.Lab.HasViolation].
 func (l *Lab) HasViolation() bool { return l.lab != nil && l.lab.HasViolation() }
 
-// Verify is like [lab.Verify], but returns status [lab.Undecided] if the guest hangs.
-func Verify(s *scenario.Scenario, seed uint64, sink record.Sink) (
+// Verify is like [lab.Controls.Verify], but returns status [lab.Undecided] if the guest hangs.
+func Verify(c *lab.Controls, s *scenario.Scenario, seed uint64, sink record.Sink) (
 	first lab.Result, difference *timeline.Difference,
 ) {
 	first = recoverStuck(s, seed, func() (result lab.Result) {
-		result, difference = lab.Verify(s, seed, sink)
+		result, difference = c.Verify(s, seed, sink)
 		return result
 	})
 	return first, difference
