@@ -279,6 +279,9 @@ func (l *Lab) addCircumstances(r *Result) {
 	// appears when the thread resumes, or one message or sync later.
 	const later = 10 * vtime.Millisecond
 	r.Faults, _ = l.faultsAt(r.Violation.Event, r.Violation.At.Add(-later))
+	if e, isWhole := l.explainer.(*wholeExplainer); isWhole {
+		e.omitHealedFaults(r, l.world)
+	}
 }
 
 func (l *Lab) firstFault() (event uint64) {

@@ -68,6 +68,35 @@ fault = [{at = "2.5s", do = "power_loss", node = "n3", for = "100ms"}, {at = "2.
 	}
 }
 
+// TestAHangTestsItsLosses has a deadlock that needs a lost file, and one that follows a harmless loss.
+func TestAHangTestsItsLosses(t *testing.T) {
+	t.Parallel()
+	for bug, needsLoss := range map[string]bool{"unsynced-members-hang": true, "lock-leak -banner": false} {
+		r, failure := explain(t, "-bug "+bug, `limits.recovery = "5s"`, powerLoss)
+		if r.Identity() != "hang in main.keepLock" {
+			t.Errorf("%s: got the identity %q", bug, r.Identity())
+		}
+		for words, want := range map[string]bool{
+			"cannot join": needsLoss, " cause ": needsLoss, "/srv/data/members": needsLoss, "also occurs": !needsLoss,
+		} {
+			if strings.Contains(failure, words) != want {
+				t.Errorf("%s: want %q: %v; got\n%s", bug, words, want, failure)
+			}
+		}
+	}
+}
+
+func TestAHealedPartitionIsOmitted(t *testing.T) {
+	t.Parallel()
+	r, failure := explain(t, "-bug lock-leak", `limits.recovery = "2s"`, `num_nodes = 3
+duration = "3s"
+heal = ["n1", "n2"]
+fault = [{at = "2s", do = "partition", groups = [["n2"]]}, {at = "2s", do = "partition", groups = [["n3"]]}]`)
+	if len(r.Faults) != 1 || r.Faults[0].Number != 2 {
+		t.Errorf("got the faults %v, want only the partition of n3:\n%s", r.Faults, failure)
+	}
+}
+
 // TestAKindThatNeverSucceedsIsQuoted runs clients that send no append.
 func TestAKindThatNeverSucceedsIsQuoted(t *testing.T) {
 	t.Parallel()

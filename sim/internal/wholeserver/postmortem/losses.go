@@ -85,12 +85,7 @@ func (l *Log) HarmlessFiles(
 
 // addLosses adds the losses on which v may depend.
 func (l *Log) addLosses(out *text.Entries, v *check.Violation, tested Reruns) {
-	switch tested.Lossless {
-	case FailsAlike:
-		return
-	case Uncertain:
-		out.Add("cause", "unknown; the failure disappears if power losses discard nothing, but "+
-			"also in runs that differ only in timing")
+	if tested.Lossless == FailsAlike {
 		return
 	}
 	all := l.lossesThrough(v.Event)
@@ -113,7 +108,11 @@ func (l *Log) addLosses(out *text.Entries, v *check.Violation, tested Reruns) {
 // lossesHeading introduces the losses on which a failure may depend. It blames no single one of
 // several, because they were not tested separately.
 func lossesHeading(count, suspects int, lossless Lossless) string {
-	if lossless == Untested {
+	switch lossless {
+	case Uncertain:
+		return "unknown; the failure disappears if power losses discard nothing, but also in " +
+			"runs that differ only in timing; the discarded changes may be harmless"
+	case Untested:
 		return "not tested; the changes that power losses discarded may be harmless"
 	}
 	heading, these := "the run passes without ", "this loss"

@@ -35,6 +35,20 @@ func TestHarmlessFiles(t *testing.T) {
 	}
 }
 
+func TestAnUnknownCauseListsTheLosses(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.losePower(1)
+	r.panic("corrupt log")
+	v := r.violation(t)
+	loss := r.log.lossesThrough(v.Event)[0].text
+	for lossless, want := range map[Lossless]bool{Uncertain: true, FailsAlike: false} {
+		if got := fmt.Sprint(r.log.Report(v, Reruns{Lossless: lossless})); strings.Contains(got, loss) != want {
+			t.Errorf("result %d: want %q: %v; got %s", lossless, loss, want, got)
+		}
+	}
+}
+
 func TestSuspectLoss(t *testing.T) {
 	for name, test := range map[string]struct {
 		fail func(r *run)

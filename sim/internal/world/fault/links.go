@@ -53,6 +53,12 @@ func (f *Fault) links(targets, members raft.ServerSet) Links {
 	return links
 }
 
+// Separates reports whether fault i is a partition that separates any two of the servers.
+func (t *Timeline) Separates(i int, servers raft.ServerSet) bool {
+	f := t.Fault(i)
+	return f.Do == record.Partition && f.links(0, servers) != Links{}
+}
+
 func (f *Fault) partition(links *Links, members raft.ServerSet) {
 	rest := members
 	for _, group := range f.Groups {

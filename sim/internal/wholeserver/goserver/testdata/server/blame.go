@@ -5,6 +5,7 @@ import (
 	"log"
 	"math/rand/v2"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -18,11 +19,16 @@ func loadUnsyncedFiles() {
 		rand.Int()
 		must(os.WriteFile("banner", []byte("hello"), 0o666))
 	}
-	if *bug != "unsynced-members" {
+	if !strings.HasPrefix(*bug, "unsynced-members") {
 		return
 	}
 	if text, err := os.ReadFile("data/members"); err == nil && string(text) != *members {
-		log.Fatal("cannot join: the peer is already known")
+		log.Print("cannot join: the peer is already known")
+		if *bug == "unsynced-members-hang" {
+			keepLock()
+			passGate()
+		}
+		os.Exit(1)
 	}
 	must(os.WriteFile("data/members", []byte(*members), 0o666))
 	dir, err := os.Open("data")
