@@ -68,7 +68,7 @@ func (repeater) hints(l *Lab, s *scenario.Scenario, r *Result) (hints []Hint) {
 	}
 	for _, h := range []*Hint{
 		l.incompleteChangeHint(s, r), cmp.Or(l.idleClusterHint(s, r), l.shortLoadHint(s, r)),
-		l.lanesHint(s, r), l.lateScriptHint(s), l.idleRestoreHint(),
+		l.lanesHint(s, r), l.lateScriptHint(s), l.idleRestoreHint(), l.releaseHint(r),
 	} {
 		if h != nil {
 			hints = append(hints, *h)
@@ -153,6 +153,17 @@ func (l *Lab) idleRestoreHint() *Hint {
 	}
 	return &Hint{Says: fmt.Sprintf("No restore failed on %v. The fault fail_restore affects only "+
 		"a server that installs a snapshot, or restarts from one.", idle)}
+}
+
+// releaseHint returns a hint if an expectation is unmet after a deposed leader has released a
+// request, or else nil.
+func (l *Lab) releaseHint(r *Result) *Hint {
+	if r.Status != Unmet || l.released == 0 {
+		return nil
+	}
+	return &Hint{Says: fmt.Sprintf("A leader that stepped down released %s to be retried "+
+		`elsewhere. To keep such clients waiting, set raft.deposed_leader = "holds".`,
+		text.Count(l.released, "request"))}
 }
 
 // recoveryHints returns a hint if a reinstall or revert_disk fault erased a server's durable state.

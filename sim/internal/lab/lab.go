@@ -62,6 +62,7 @@ type Lab struct {
 	scripts     scriptHistories // nil unless a scripted request has an expectation
 	retired     []string        // permanently failed servers, each with the reason
 	faults      []record.Record // records that start or end faults
+	released    uint64          // number of requests that deposed leaders have released
 	printed     []record.Record // the Printed records of the last event that had any
 	protocol    guest.Protocol  // of the current run, if isGuest is set
 	isGuest     bool
@@ -142,6 +143,7 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.marks.Reset()
 	l.patterns.Reset()
 	l.hash, l.retired, l.faults, l.printed = 0, nil, l.faults[:0], l.printed[:0]
+	l.released = 0
 	l.load.reset(&s.Cluster)
 	l.meter.Reset()
 	l.meter.SetRegions(clientRegions(&s.Cluster))
@@ -337,6 +339,8 @@ func (l *Lab) measure(r *record.Record) {
 		l.faults = append(l.faults, *r)
 	case record.FaultEnded, record.Healed, record.Retired:
 		l.faults = append(l.faults, *r)
+	case record.BecameFollower:
+		l.released += uint64(r.Count)
 	case record.Printed:
 		l.notePrinted(r)
 	case record.Distrusted:
