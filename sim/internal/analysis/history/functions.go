@@ -57,6 +57,9 @@ func (c *jepsenCall) unsupportedError() error {
 			category = other.what
 		}
 	}
+	if category == "unknown" && !isNumber(c.process) {
+		category += " (if it is a fault, put nemesis in the name of its process)"
+	}
 	return fmt.Errorf("line %d: :f :%.*s is %s; only register, list, and lock operations are "+
 		"supported (:%s)", c.pos.invokeLine, quoteMax, c.name, category,
 		strings.Join(functions, ", :"))

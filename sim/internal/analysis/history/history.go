@@ -2,8 +2,8 @@
 // checks it for linearizability.
 //
 // Start reading at [Read]. lines.go parses JSON requests, and jepsen.go Jepsen histories, with
-// functions.go and keys.go. unchecked.go counts the requests that cannot be checked, and verdict.go
-// runs the check and formats the result.
+// functions.go, keys.go, and faults.go. unchecked.go counts the requests that cannot be checked,
+// and verdict.go runs the check and formats the result.
 package history
 
 import (
@@ -42,6 +42,7 @@ type History struct {
 	numbers   map[string]uint32 // client numbers by name
 
 	isJepsen, isOfWorkload bool
+	faults                 int    // see [History.dropFaults]
 	firstLimit             string // says why the first request was left out
 	// unkeyedLine is the first line without a key in a history whose other values look like they
 	// have one, or 0.

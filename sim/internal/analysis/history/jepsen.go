@@ -35,6 +35,7 @@ func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 	if err != nil {
 		return err
 	}
+	calls = h.dropFaults(calls)
 	h.dropKeylessSynonyms(calls)
 	if err = moveKeysToValues(calls); err == nil && h.isOfWorkload {
 		err = checkStrictly(calls)
@@ -138,7 +139,7 @@ func hidesOperations(op *edn.Value) bool {
 
 // isNemesis reports whether op reports a fault instead of a request. Jepsen numbers its clients,
 // and the process of its faults is :nemesis. Any other named process counts as a client once it
-// invokes something, or if it names a function with a model.
+// invokes something, or if it names a function with a model; but see [History.dropFaults].
 func isNemesis(op *edn.Value, hasOpenCall bool) bool {
 	process := plainText(op.Get("process"))
 	if isNumber(process) {

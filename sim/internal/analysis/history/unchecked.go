@@ -8,6 +8,7 @@ import (
 
 	"raftkv/sim/internal/encoding/edn"
 	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 
@@ -175,6 +176,9 @@ func (h *History) Unchecked() string {
 		if n.LeftOut > 0 {
 			leftOut = append(leftOut, fmt.Sprintf("%d %.*q", n.LeftOut, quoteMax, n.Function))
 		}
+	}
+	if h.faults > 0 {
+		parts = append(parts, text.Count(h.faults, "fault"))
 	}
 	if unmodeled != nil {
 		parts = append(parts, strings.Join(unmodeled, ", ")+" without a model")

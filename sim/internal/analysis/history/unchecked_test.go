@@ -78,6 +78,15 @@ func TestUnusualHistories(t *testing.T) {
 		{writes + `"process":"final" ` + stale, "", Violated, 0, 0},
 		{writes + `"process":"cron" incr [1,1]; ` + stale, "", Undecided, 2, 1},
 		{writes + `"process":"nemesis" kill [1] info; ` + fresh, "", Linearizable, 0, 0},
+		{`"process":"chaos" kill "n1" info; write 1; write 2; read null ok 1`, "", Violated, 1, 0},
+		{writes + `"process":-1 wobble [1] info; ` + fresh, "", Linearizable, 1, 0},
+		{writes + `"process":"admin" start-partition [1]; "process":"admin" stop null`, "", Linearizable, 2, 0},
+		{writes + `"process":"chaos" ` + stale, "", Violated, 0, 0},
+		{writes + `"process":-1 incr [1,1]; ` + stale, "", Undecided, 2, 1},
+		{writes + `"process":"default" incr [1,1] info; ` + stale, "", Undecided, 2, 1},
+		{writes + `"process":"c1" kill [1] info; "process":"c1" ` + stale, "", Undecided, 2, 1},
+		{writes + `kill [1] info; ` + stale, "", Undecided, 2, 1},
+		{`"process":"admin" wobble null info; write 1`, "", Invalid, 0, 0},
 		// The field key, and the spellings get and put.
 		{writes + `get [1,null] ok [1,7]`, "", Violated, 0, 0},
 		{`put [1,7]; put [1,8]; ` + stale, "", Violated, 0, 0},
@@ -127,6 +136,16 @@ func TestUnusualHistories(t *testing.T) {
 		}
 		if c.leftOut > 0 {
 			golden.Printf(t, "%s\n\t%s", c.calls, h.Unchecked())
+		}
+	}
+}
+
+func TestAStringMaySpanLines(t *testing.T) {
+	const write = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n"
+	for rest, isValid := range map[string]bool{"{:exit 1}": true, `{:err \"a\"}`: true, write: false} {
+		_, err := Read([]byte("{:process :nemesis :type :info :f :kill :value \"failed:\n" + rest + "\"}\n" + write))
+		if (err == nil) != isValid {
+			t.Errorf("a string with the line %q: got the error %v", rest, err)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (h *History) Verdict() *Verdict {
 	v := &Verdict{jsonVerdict: verdictOf(Linearizable), history: h}
 	v.Clients, v.Omitted = len(h.clients), h.Omitted
 	total := h.Total()
-	v.Unchecked, v.LeftOut = total.Unchecked, total.LeftOut
+	v.Unchecked, v.LeftOut = total.Unchecked+h.faults, total.LeftOut
 	keys := make(map[string]bool)
 	for i := range h.Requests {
 		o := &h.Requests[i]

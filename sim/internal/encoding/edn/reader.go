@@ -239,12 +239,17 @@ func unescape(c string) string {
 	return c
 }
 
-// mapOnNewLine matches a line that begins a map or a record. Printers escape line breaks, so a
-// string with such a line lacks its closing quote, and would hide the values up to the next quote.
+// mapOnNewLine matches a line that begins a map or a record.
 var mapOnNewLine = regexp.MustCompile(`\n\s*(#[\w.]+)?\{:`)
 
+// hidesOperation reports whether the source of a string runs from one operation of a history into
+// another. It then lacks its closing quote, and has ended at the next opening one.
+func hidesOperation(source string) bool {
+	return strings.Contains(source, ":process") && mapOnNewLine.MatchString(source)
+}
+
 func (r *reader) readString() (Value, error) {
-	v := Value{Kind: String}
+	v, start := Value{Kind: String}, *r
 	r.skip(1)
 	var b strings.Builder
 	for {
@@ -252,11 +257,11 @@ func (r *reader) readString() (Value, error) {
 		if end < 0 || end+1 == len(r.text) && r.text[end] == '\\' {
 			return v, r.errorf(Unterminated, "unterminated string")
 		}
-		if mapOnNewLine.MatchString(r.text[:end]) {
-			return v, r.errorf(Unterminated, "unterminated string")
-		}
 		part := r.skip(end)
 		if r.skip(1) == `"` {
+			if hidesOperation(start.text[:len(start.text)-len(r.text)]) {
+				return v, start.errorf(Unterminated, "unterminated string")
+			}
 			v.Text = part
 			if b.Len() > 0 {
 				v.Text = b.String() + part
