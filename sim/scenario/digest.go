@@ -30,19 +30,24 @@ func (s *Scenario) Digest() uint64 {
 	settings := world.Settings()
 	left := laterDefaults(settings)
 	settings = slices.DeleteFunc(settings, func(d Setting) bool { return left[idOf(d)] })
+	quoted := map[string]string{}
 	for i := range settings {
-		spellOut(&settings[i], &world.Cluster.Client)
+		spellOut(&settings[i], &world.Cluster.Client, quoted)
 	}
-	return record.Digest(string(toml.File(settings)))
+	return record.Digest(toml.FileText(settings))
 }
 
-// spellOut undoes the abbreviation of long keys and values in d, which earlier releases lack.
-func spellOut(d *Setting, c *client.Config) {
+// spellOut undoes the abbreviation of long keys and values in d, which earlier releases lack. Equal
+// ones share their text in quoted.
+func spellOut(d *Setting, c *client.Config, quoted map[string]string) {
 	quote := func(data string) string {
-		if utf8.ValidString(data) {
-			return toml.Quote(data)
+		if !utf8.ValidString(data) {
+			return scriptedValue.Write(data)
 		}
-		return scriptedValue.Write(data)
+		if quoted[data] == "" {
+			quoted[data] = toml.Quote(data)
+		}
+		return quoted[data]
 	}
 	switch path := d.Path(); {
 	case path == "workload.keys" && len(c.Keys) > 0:

@@ -338,6 +338,7 @@ type parseState struct {
 
 // readDocument parses a document into a new in.scenario.
 func (in *parseState) readDocument(r *toml.Reader, root *toml.Node) {
+	r.LimitData(root, longestValue, memoryForData())
 	in.scenario, in.joiners = &Scenario{}, countJoiners(root)
 	in.readNames(root)
 	toml.ReadTable(r, schema, root, in.scenario)

@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/sysinfo"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
@@ -25,8 +26,14 @@ func script() toml.Field[Scenario] {
 // A scripted key or value may exceed the store's limit, so that a script can test the rejection.
 var (
 	scriptedKey   = toml.Data(2 * client.MaxKeySize)
-	scriptedValue = toml.Data(client.MaxValueSize + client.MaxValueSize/4)
+	scriptedValue = toml.Data(longestValue)
 )
+
+const longestValue = client.MaxValueSize + client.MaxValueSize/4
+
+// memoryForData returns the limit on the total size of a scenario's keys and values. A run holds
+// one copy, and saving it takes another. The minimum makes ordinary scenarios valid everywhere.
+func memoryForData() uint64 { return max(256<<20, sysinfo.MemoryLimit()/2) }
 
 // scriptFields are the keys of a [[workload.script]].
 var scriptFields = slices.Concat([]toml.Field[client.Scripted]{
@@ -109,6 +116,7 @@ func checkRequest(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 		r.Errorf(n.ValueAt, "%s has no operation; add %s", n.Label(), text.JoinOr(names))
 	case len(ops) > 1:
 		r.Errorf(ops[1].At, "cannot use %s and %s in the same request", ops[0].Key, ops[1].Key)
+	case s.Action == 0: // the key is invalid, which has been reported
 	case s.Action.SetsValue() && n.Child("value") == nil:
 		r.Errorf(ops[0].At, `%s requires a value; add one, for example value = "x"`, ops[0].Key)
 	case !s.Action.SetsValue() && n.Child("value") != nil:

@@ -75,7 +75,7 @@ var importRules = []importRule{
 		"analysis/coverage", "names/checkname", "encoding/latencyfile", "system/realpath", "random", "render/text",
 		"encoding/toml", "vtime", "world", "world/client", "world/disk", "world/fault", "world/network",
 		"world/server", "sim/guest/api", "sim/record", "scenarios", "names/faultverb", "space", "wholeserver/claims",
-		"analysis/keymodel", "names/vocabulary"),
+		"analysis/keymodel", "names/vocabulary", "system/sysinfo"),
 		"a scenario configures the simulated components and names checks, but runs nothing"},
 	{"sim/record", ours("names/operation", "raft/api", "vtime", "names/faultverb"),
 		"records use Raft's IDs, terms, and indexes, and are independent of their producer"},

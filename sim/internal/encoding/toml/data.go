@@ -50,14 +50,47 @@ func (d escapedData) decode(r *Reader, n *Node) (data string, ok bool) {
 	case err != nil || !isASCII:
 		return "", r.Refuse(n.Child("bytes"),
 			`ASCII text in single quotes with the escapes of a Go string, such as 'a\xff'`)
-	case d.size == 0:
+	case d.size == 0 || r.hasTooMuchData:
 		return data, true
 	case data == "":
 		return "", r.Refuse(n.Child("bytes"), "at least one byte to repeat")
 	case d.size < len(data):
 		return "", r.Refuse(n.Child("size"), "at least the length of bytes (%d)", len(data))
 	}
-	return data + strings.Repeat(data[len(data)-1:], d.size-len(data)), true
+	return r.extend(data, d.size), true
+}
+
+// extend repeats the last byte of data up to size. Results for the same data share their memory.
+func (r *Reader) extend(data string, size int) string {
+	if r.extended == nil {
+		r.extended = map[string]string{}
+	}
+	if had := len(r.extended[data]); had < size {
+		r.extended[data] = data + strings.Repeat(data[len(data)-1:], max(size, 2*had)-len(data))
+	}
+	return r.extended[data][:size]
+}
+
+// LimitData reports an error if the sizes in the document's tables of [Data] add up to more than
+// the given bytes of memory. Reading those tables then takes none.
+func (r *Reader) LimitData(root *Node, longest int64, memory uint64) {
+	size := dataSize(root, longest)
+	if r.hasTooMuchData = size > memory; r.hasTooMuchData {
+		r.Errorf(root.At, "the keys and values total %d MB, but a run has memory for only "+
+			"%d MB; use fewer of them, or a smaller size", size>>20, memory>>20)
+	}
+}
+
+// dataSize returns the sum of the sizes in and below n. Those above longest have their own error.
+func dataSize(n *Node, longest int64) (sum uint64) {
+	size, _ := n.Value.(int64)
+	if isSize := n.Key == "size" && n.Parent.Child("bytes") != nil; isSize && size <= longest {
+		return uint64(max(0, size))
+	}
+	for _, child := range n.Children {
+		sum += dataSize(child, longest)
+	}
+	return sum
 }
 
 // repeatsMax is the number of repetitions of its last byte beyond which data is abbreviated.
@@ -65,7 +98,11 @@ const repeatsMax = 200
 
 // quoteData formats data as a string if it can, and as a table otherwise.
 func quoteData(data string) string {
+	const block = 4096 // comparing strings is far faster than comparing their bytes
 	end := len(data)
+	for end > block && data[end-block-1:end-1] == data[end-block:end] {
+		end -= block
+	}
 	for end > 1 && data[end-2] == data[end-1] {
 		end--
 	}

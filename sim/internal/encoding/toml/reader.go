@@ -34,6 +34,9 @@ type Reader struct {
 	hidden       []Mistake // errors found by CheckOverridden, before the assignments were applied
 	syntaxErrors []Mistake // errors in the TOML syntax
 	parsed       bool      // the parser reached the end of the file
+
+	extended       map[string]string // the longest result of extend, by its argument
+	hasTooMuchData bool              // see [Reader.LimitData]
 }
 
 // Open parses a file and returns its root table, or nil if the file is not UTF-8 text.

@@ -109,33 +109,35 @@ func (w *Writer) LineAbout(key, value string, n *Node, about string) {
 }
 
 // File formats settings as a TOML file.
-func File(settings []Setting) []byte { return file(settings, false) }
+func File(settings []Setting) []byte { return []byte(FileText(settings)) }
+
+// FileText is like [File], but copies each value only once.
+func FileText(settings []Setting) string { return file(settings, false) }
 
 // Explained is like [File] but includes the comments, which give the origin of each value.
-func Explained(settings []Setting) []byte { return file(settings, true) }
+func Explained(settings []Setting) []byte { return []byte(file(settings, true)) }
 
 // commentColumn is the column at which trailing comments start, unless the line is too long.
 const commentColumn = 48
 
-func file(settings []Setting, comments bool) []byte {
-	var b []byte
+func file(settings []Setting, comments bool) string {
+	parts := make([]string, 0, 5*len(settings))
 	for i, s := range settings {
 		if s.Table != "" && (i == 0 || s.Table != settings[i-1].Table ||
 			s.Element != settings[i-1].Element) {
-			b = append(b, "\n"+s.Table+"\n"...)
+			parts = append(parts, "\n", s.Table, "\n")
 		}
 		if comments && s.Remark != "" {
-			b = append(b, "# "+s.Remark+"\n"...)
+			parts = append(parts, "# ", s.Remark, "\n")
 		}
-		line := s.Key + " = " + s.Value
-		b = append(b, line...)
+		parts = append(parts, s.Key, " = ", s.Value)
 		if comments && s.Comment != "" {
-			padding := commentColumn - utf8.RuneCountInString(line)
-			b = append(b, strings.Repeat(" ", max(2, padding))+"# "+s.Comment...)
+			padding := commentColumn - utf8.RuneCountInString(s.Key+" = "+s.Value)
+			parts = append(parts, strings.Repeat(" ", max(2, padding)), "# ", s.Comment)
 		}
-		b = append(b, '\n')
+		parts = append(parts, "\n")
 	}
-	return b
+	return strings.Join(parts, "")
 }
 
 // origins lists the distinct sources of n and its descendants.
