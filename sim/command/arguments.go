@@ -112,7 +112,24 @@ func flagNamed(command string, all []flagDefinition, name string) (*flagDefiniti
 	}
 	slices.Sort(names)
 	return nil, fmt.Errorf("unknown flag -%s%s; the flags are %s; see sim help %s",
-		name, text.DidYouMean("-"+name, names), strings.Join(names, ", "), command)
+		name, suggestFlag(command, "-"+name, names), strings.Join(names, ", "), command)
+}
+
+// flagSynonyms maps a flag that a command may lack to one with the same purpose.
+var flagSynonyms = map[string]string{"-at": "-until", "-o": "-out", "-out": "-o"}
+
+// suggestFlag returns a "did you mean" suffix for a flag that is not among the command's, or "".
+func suggestFlag(command, flag string, flags []string) string {
+	near := text.Nearest(flag, flags)
+	switch {
+	case command == "run" && flag == "-seeds":
+		near = "sim sweep"
+	case slices.Contains(flags, flagSynonyms[flag]):
+		near = flagSynonyms[flag]
+	case near == "" || !strings.ContainsAny(strings.ToLower(flag), near[1:]):
+		return "" // short flags are near each other even if they share only the dash
+	}
+	return fmt.Sprintf(" (did you mean %q?)", near)
 }
 
 // valueFrom consumes the flag's value from args, the arguments that follow the flag.

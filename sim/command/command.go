@@ -191,13 +191,20 @@ func sim(sh *shell, args []string) (code int) {
 	}
 	c, rest, found := splitCommand(args)
 	if !found {
-		name, _, _ := cutSeed(args[0])
 		sh.tell("sim: %q is not a command, file, or built-in scenario%s; see sim help and sim list",
-			args[0], text.DidYouMean(name, slices.Concat(namesOf(commands()),
-				scenarios.All())))
+			args[0], suggestCommand(args[0]))
 		return exitInvalid
 	}
 	return c.execute(sh, rest)
+}
+
+// suggestCommand returns a "did you mean" suffix for an unknown first argument, or "".
+func suggestCommand(argument string) string {
+	name, _, _ := cutSeed(argument)
+	if _, err := os.Stat(name + ".toml"); err == nil {
+		return fmt.Sprintf(" (did you mean %q?)", name+".toml")
+	}
+	return text.DidYouMean(name, slices.Concat(namesOf(commands()), scenarios.All()))
 }
 
 // execute parses the command's arguments, runs the command, and returns the exit code.

@@ -286,6 +286,10 @@ var target = toml.ValueKind[targets]{
 				return targets{node: t}, true
 			}
 		}
+		verb, _ := verbAround(n)
+		if n.Shape == toml.Array && slices.Contains(verb.Targets, "nodes") {
+			return targets{}, r.Reject(n, "node takes one target; for several, use nodes")
+		}
 		p, ok := readFaultParty(r, n, names(dynamicTargets)...)
 		if p.Client != 0 {
 			return targets{clients: []uint32{p.Client}}, ok

@@ -54,6 +54,9 @@ func Named(name string) (Input, error) {
 func suggestScenario(name string) string {
 	builtIn := scenarios.All()
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(name), "*.toml"))
+	if file := filepath.Clean(name) + ".toml"; slices.Contains(files, file) {
+		name = file
+	}
 	return cmp.Or(
 		text.DidYouMean(filepath.Clean(name), slices.Concat(builtIn, files)),
 		text.DidYouMean(strings.TrimSuffix(filepath.Base(name), ".toml"), builtIn))
