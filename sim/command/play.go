@@ -73,7 +73,7 @@ func (o *playOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	stop := newStopContext(0)
 	defer stop.release()
-	program, err := playProgram(stop, sh, o.bug)
+	program, err := playProgram(stop, sh, o.bug, play.Archived)
 	if err != nil {
 		return concludeBuild(sh, err), nil
 	}
@@ -155,12 +155,18 @@ const otherProtocol = "multipaxos"
 // playProgram returns the simulator for the page, with the named bug injected if bug is not "". It
 // tries three sources in order: the local source tree, the precompiled simulator of a release
 // archive (which needs no Go), and the embedded source.
-func playProgram(ctx context.Context, sh *shell, bug string) (play.Program, error) {
+func playProgram(
+	ctx context.Context, sh *shell, bug string, archived func() (play.Program, bool),
+) (play.Program, error) {
 	root := gobuild.LocalTree(ctx)
-	if root == "" || !play.HasSource(root) {
-		p, ok := play.Archived()
+	isLocal := root != "" && play.HasSource(root)
+	if !isLocal || gobuild.CheckInstalled() != nil {
+		p, ok := archived()
 		isBug := func(b play.Bug) bool { return b.Name == bug }
 		if ok && (bug == "" || slices.ContainsFunc(p.Bugs, isBug)) {
+			if isLocal {
+				sh.tell("sim: Go is not installed, so the page ignores any edits in %s", root)
+			}
 			return p, nil
 		}
 		var err error
