@@ -77,6 +77,7 @@ type campaignRunner struct {
 	kind    campaign.Kind
 	jsonl   string // new file that receives a line for each run; "" if there is none
 	unnamed bool   // true if no scenario is named, either in the arguments or in the -resume file
+	isBrief bool   // no file or JSON report records the fingerprint
 }
 
 // commonPlan returns the settings that sweeps and studies share, and the plan stored in the -resume
@@ -86,9 +87,6 @@ func (w *campaignRunner) commonPlan(
 	sh *shell,
 ) (c campaign.Common, resumed campaign.Plan, err error) {
 	c.Build = revision()
-	if c.Sources, err = fingerprint.Name(); err != nil {
-		return c, nil, err
-	}
 	if c.Seeds, err = sh.parseSeeds(w.seeds); err != nil {
 		return c, nil, fmt.Errorf("-seeds: %w", err)
 	}
@@ -169,6 +167,16 @@ func (w *campaignRunner) checkOverrides(scenario string, has, set []string) erro
 	return nil
 }
 
+// addFingerprint records in the plan which code runs. That costs as much as dozens of runs, so a
+// brief sweep does it only for guests, whose modules its report names.
+func (w *campaignRunner) addFingerprint(plan campaign.Plan) (err error) {
+	isGuest := func(protocol string) bool { return protocol != "" }
+	if !w.isBrief || slices.ContainsFunc(plan.Protocols(), isGuest) {
+		plan.Shared().Sources, err = fingerprint.Of(plan.Protocols()...)
+	}
+	return err
+}
+
 // A runnable is a sweep or a study.
 type runnable interface {
 	Run(campaign.Options) error
@@ -182,8 +190,7 @@ func (w *campaignRunner) runCampaign(sh *shell, c runnable, lines *campaign.Line
 	stop := newStopContext(w.budget)
 	defer stop.release()
 	defer sh.watchBudget(w.budget)()
-	plan := lines.Plan() // the plan lists the protocols, whose modules are fingerprinted
-	if plan.Shared().Sources, err = fingerprint.Of(plan.Protocols()...); err != nil {
+	if err := w.addFingerprint(lines.Plan()); err != nil {
 		return exitInvalid, err
 	}
 	if err := lines.Open(w.jsonl, w.resume); err != nil {

@@ -101,6 +101,7 @@ func (o *sweepOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	report := sweep.New(plan)
 	report.Brief = !o.verbose && !o.json && o.jsonl == "" && o.resume == ""
+	report.Quiet, w.isBrief = o.quiet, report.Brief
 	defer runtime.KeepAlive(make([]byte, ballastSize))
 	return w.execute(sh, report)
 }

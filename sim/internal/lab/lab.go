@@ -306,18 +306,21 @@ func (l *Lab) analyze(records []record.Record) {
 // analyzeStateless is like analyze, but counts only single-record coverage points.
 func (l *Lab) analyzeStateless(records []record.Record) {
 	for i := range records {
-		r := &records[i]
-		switch r.Kind {
+		switch r := &records[i]; r.Kind {
 		case record.Sent:
+			l.marks.CountKind(record.Sent)
 			l.checker.ObserveSent(r)
 		case record.Delivered:
+			l.marks.CountKind(record.Delivered)
 			l.checker.ObserveDelivered(r)
 		default:
 			l.checker.ObserveOther(r)
-		}
-		l.marks.CountStateless(r)
-		if l.unmetered>>(r.Kind%64)&1 == 0 && !l.meter.ObserveProgress(r) {
-			l.measure(r)
+			if l.unmetered>>(r.Kind%64)&1 == 1 || l.meter.ObserveProgress(r) {
+				l.marks.CountKind(r.Kind)
+			} else {
+				l.marks.CountStateless(r)
+				l.measure(r)
+			}
 		}
 	}
 }

@@ -157,6 +157,10 @@ func (w *Watch) CountStateless(r *record.Record) {
 	}
 }
 
+// CountKind is a faster [Watch.CountStateless] for a record that is neither Returned nor
+// FaultBegan.
+func (w *Watch) CountKind(kind record.Kind) { w.counts[kind]++ }
+
 // Current returns the marks of the last record passed to Observe: the mark for its kind, and any
 // [Combinations] that it produced. The result is valid until the next record.
 func (w *Watch) Current() *Set { return &w.current }

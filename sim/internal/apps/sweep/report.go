@@ -22,6 +22,9 @@ type Report struct {
 	// Brief lets Run skip trace hashes and coverage patterns until a run fails, which saves a tenth
 	// of the work. It must be false for a results file, a JSON report, or a verbose report.
 	Brief bool
+	// Quiet lets a brief sweep also skip the coverage points that no scenario expects. The report
+	// must then be written with [TextOptions].Quiet.
+	Quiet bool
 
 	// OnRerun, if not nil, is called before [Report.Rerun] repeats a run.
 	OnRerun func(s *Subject, seed uint64)

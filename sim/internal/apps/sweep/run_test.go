@@ -502,19 +502,20 @@ func TestDamagedHeaders(t *testing.T) {
 	}
 }
 
-// TestBriefChangesNoText checks that skipping hashes and patterns affects neither the text report
+// TestBriefChangesNoText checks that skipping hashes, patterns, and marks affects neither the text report
 // nor the confirmation of failures. Each sweep starts at another seed, so that each kind of failure
 // is the first one in some sweep.
 func TestBriefChangesNoText(t *testing.T) {
-	for first := 1; first <= 20; first++ {
+	for n := range 40 {
+		first, quiet := 1+n/2, n%2 == 1
 		var texts [2]strings.Builder
 		for i, brief := range []bool{false, true} {
 			r := New(planOf(t, fmt.Sprintf("%d-%d", first, first+3), 0))
-			r.Brief = brief
+			r.Brief, r.Quiet = brief, quiet
 			err := r.Run(campaign.Options{Workers: 1})
 			r.Rerun()
 			advice := func(*Subject, uint64, uint64) string { return "" }
-			if err = errors.Join(err, r.WriteText(&texts[i], TextOptions{Advice: advice})); err != nil {
+			if err = errors.Join(err, r.WriteText(&texts[i], TextOptions{Advice: advice, Quiet: quiet})); err != nil {
 				t.Fatal(err)
 			}
 		}
