@@ -10,13 +10,13 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// exampleServer is the directory of the server that debugging.md tests.
+// exampleServer is the directory of the server that fixing.md tests.
 const exampleServer = "sim/guest/quorumkv"
 
 // formOf returns a text without its numbers and the padding of its values.
 func formOf(text string) string { return regexp.MustCompile(`\d+|x*\.\.\.`).ReplaceAllString(text, "") }
 
-// TestExampleServer checks the example of a whole server in debugging.md. Its runs
+// TestExampleServer checks the example of a whole server in fixing.md. Its runs
 // depend on the release of Go, so the test compares no seeds or times.
 func TestExampleServer(t *testing.T) {
 	t.Chdir("../..")
@@ -37,8 +37,8 @@ func TestExampleServer(t *testing.T) {
 	manual := pages(t)
 	manual["store.go"] = files["store.go"]
 	for name, parts := range map[string][]string{
-		"sim/docs/testing/debugging.md": {search + "\n", bug, fix, confirm + "\n"},
-		"store.go":                      {bug},
+		"sim/docs/testing/fixing.md": {search + "\n", bug, fix, confirm + "\n"},
+		"store.go":                   {bug},
 	} {
 		for _, part := range parts {
 			if n := strings.Count(manual[name], part); n != 1 {
@@ -54,7 +54,7 @@ func TestExampleServer(t *testing.T) {
 		if code != exitViolation || !cause.MatchString(stdout) {
 			t.Errorf("exit code %d, want a wrong read that unsynced writes explain:\n%s%s", code, stdout, stderr)
 		}
-		_, excerpt, _ := strings.Cut(manual["sim/docs/testing/debugging.md"], search+"\n```\n\n```\n")
+		_, excerpt, _ := strings.Cut(manual["sim/docs/testing/fixing.md"], search+"\n```\n\n```\n")
 		excerpt, _, _ = strings.Cut(excerpt, "```")
 		for line := range strings.Lines(excerpt) {
 			if line != "...\n" && !strings.Contains(formOf(stdout), formOf(line)) {

@@ -1,5 +1,5 @@
 // Quorumkv is a small replicated key-value store with one deliberate bug, which
-// sim/docs/testing/debugging.md diagnoses. It is an ordinary program that uses nothing from raftkv;
+// sim/docs/testing/fixing.md diagnoses. It is an ordinary program that uses nothing from raftkv;
 // server.toml describes it to the simulator.
 //
 // It has no leader. Each key is an ABD register (Attiya, Bar-Noy, and Dolev): any server serves a
