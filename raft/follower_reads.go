@@ -13,8 +13,8 @@ import "fmt"
 type followerReads struct {
 	incarnation uint64 // see [Input]
 	askedIn     Term   // the term of the last request
-	heard       int    // messages from the leader since then
-	isCutOff    bool   // the election timer has expired since the leader's last request
+	heartbeats  int    // since then
+	isIsolated  bool   // the election timer has expired since the leader's last request
 
 	// The oldest and the newest response whose reads are waiting. With only the newest, a follower
 	// that is always a little behind would never answer.
@@ -37,12 +37,12 @@ func readRequestOf(m *Message) readRequest { return readRequest{m.Offset, m.Numb
 
 // onFollowerRead accepts a read if the server has a leader to ask.
 func (n *Node) onFollowerRead(incarnation uint64, out *output) {
-	if !n.options.FollowerReads || n.leader == None || n.followerReads.isCutOff {
+	if !n.options.FollowerReads || n.leader == None || n.followerReads.isIsolated {
 		out.Refusal = NotLeader
 		return
 	}
 	if incarnation == 0 {
-		panic("raft: FollowerReads without Input.Incarnation: a read could return stale data")
+		panic("raft: FollowerReads needs a new random Input.Incarnation after each start")
 	}
 	n.followerReads.incarnation = incarnation
 	n.reads.accepted++
@@ -52,7 +52,7 @@ func (n *Node) onFollowerRead(incarnation uint64, out *output) {
 
 func (n *Node) requestReadIndex(out *output) {
 	f := &n.followerReads
-	f.askedIn, f.heard = n.CurrentTerm, 0
+	f.askedIn, f.heartbeats = n.CurrentTerm, 0
 	m := n.send(ReadIndex, n.leader, out)
 	m.Offset, m.Number = f.incarnation, n.reads.accepted
 }
@@ -110,15 +110,15 @@ func (n *Node) onReadIndexResponse(m *Message) {
 	}
 }
 
-// askAgainAfter is the number of messages from its leader after which a follower assumes that its
-// request or the response was lost.
+// askAgainAfter is the number of heartbeats after which a follower assumes that its request or the
+// response was lost.
 const askAgainAfter = 4
 
 // serveAsFollower answers the reads whose index is committed, after a message from the leader.
 //
 // Own rule: the node waits for that entry itself, so ReadIndex never exceeds commitIndex. A caller
 // that applies entries at once need not look at it, as on a leader.
-func (n *Node) serveAsFollower(out *output) {
+func (n *Node) serveAsFollower(m *Message, out *output) {
 	f := &n.followerReads
 	for _, r := range [...]readIndex{f.oldest, f.newest} {
 		if r.index <= n.commitIndex {
@@ -128,8 +128,10 @@ func (n *Node) serveAsFollower(out *output) {
 	if f.oldest.through <= n.reads.answered {
 		f.oldest = f.newest
 	}
-	f.heard++
-	mayBeLost := f.askedIn != n.CurrentTerm || f.heard >= askAgainAfter
+	if m.Type == AppendEntries && len(m.Entries) == 0 && out.ApplyThrough == 0 {
+		f.heartbeats++ // unlike entries and commits, these do not multiply with the load
+	}
+	mayBeLost := f.askedIn != n.CurrentTerm || f.heartbeats >= askAgainAfter
 	if mayBeLost && f.newest.through < n.reads.accepted {
 		n.requestReadIndex(out)
 	}
@@ -139,7 +141,7 @@ func (n *Node) serveAsFollower(out *output) {
 // leader again. Clients then try another server.
 func (n *Node) stopFollowerReads(out *output) {
 	if n.options.FollowerReads && n.role != Leader {
-		n.followerReads.isCutOff = true
+		n.followerReads.isIsolated = true
 		n.dropReads(out)
 	}
 }

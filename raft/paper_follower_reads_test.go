@@ -71,6 +71,7 @@ func TestFollowerReads_AskAgainAfterALossAndInANewTerm(t *testing.T) {
 	const response = "n1->n2 AppendEntriesResponse term=1 prev=1 accepted match=1:1"
 	s := readingFollower(t)
 	for range 3 {
+		s.receives("n2->n1 AppendEntries term=1 prev=0:0 commit=1 entries=[1:1 x]") // no heartbeat
 		s.receives(heartbeatOfN2)
 		s.owes(response)
 	}

@@ -53,7 +53,7 @@ func (n *Node) follow(leader ServerID, out *output) {
 	}
 	n.stepDown(leader, out)
 	n.noteLeader(out)
-	n.followerReads.isCutOff = false
+	n.followerReads.isIsolated = false
 }
 
 // stepDown makes n a follower of leader (None while unknown) in the current term. It keeps

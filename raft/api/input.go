@@ -56,7 +56,8 @@ type Input struct {
 	LeaseChecked bool
 	// Incarnation identifies the server's process in a Read, with [Options].FollowerReads. No
 	// earlier process of the server may have used it: choose 64 random bits at each Init and
-	// Restart. A follower panics if it is 0.
+	// Restart. A follower panics if it is 0. It cannot always tell that a value was used before,
+	// and may then return stale data.
 	Incarnation uint64
 }
 
