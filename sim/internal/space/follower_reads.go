@@ -1,5 +1,7 @@
 package space
 
+import "raftkv/sim/internal/vtime"
+
 // followerReads occasionally lets followers serve reads, and sends clients to them. The clients
 // must retry, or most of their writes would end at a follower.
 func (s *sampler) followerReads() {
@@ -13,7 +15,7 @@ func (s *sampler) followerReads() {
 	s.set("raft.follower_reads", "true")
 	s.unset("workload.route")
 	s.set("workload.route", quote("nearest"))
-	if s.Servers > 1 && s.focus == 0 {
+	if s.Servers > 1 && s.focus == 0 && !s.scripted {
 		s.answerEarlierProcess()
 	}
 }
@@ -21,9 +23,14 @@ func (s *sampler) followerReads() {
 // answerEarlierProcess restarts a follower, and delivers a copy of an earlier read index while the
 // reads of the new process wait.
 func (s *sampler) answerEarlierProcess() {
-	follower, crash := s.other(firstLeader), s.percent(200, 300)
-	s.add(table("message", link(firstLeader, follower), `type = "ReadIndexResponse"`,
-		line("nth", s.integer(1, 1, 2)), `do = "copy"`, line("by", duration(2*crash))))
-	s.inject(at(crash), "crash", node(serverName(follower)), s.lasting(20))
-	s.inject(at(crash), "clog", link(follower, firstLeader), line("for", duration(2*crash)))
+	follower, client := s.other(firstLeader), s.client()
+	read := func(t vtime.Duration) string {
+		return table("workload.script", at(t), line("client", client), `get = "k1"`,
+			line("via", serverName(follower)))
+	}
+	s.add("workload.random_others = true", read(s.unit), read(3*s.unit))
+	s.add(table("message", link(firstLeader, follower), `type = "ReadIndexResponse"`, "nth = 1",
+		`do = "copy"`, line("by", s.time(300))))
+	s.inject(at(2*s.unit), "crash", node(serverName(follower)), s.lasting(10))
+	s.inject(at(2*s.unit), "clog", link(follower, firstLeader), line("for", s.time(300)))
 }

@@ -289,6 +289,7 @@ func (s *sampler) storage() {
 		s.set("storage.serial_writes", "true")
 	}
 	if blocks {
+		s.syncsBlock = true
 		s.add("storage.fsync_blocks = true", line("storage.group_commit", s.boolean()))
 	}
 	oddFsync, oddBlocks := s.oddServer()
