@@ -22,7 +22,6 @@ var (
 	editedFile = regexp.MustCompile("(?:\\]\\(([^()]+\\.go)\\)|`(\\w+/\\S+\\.go)`)[^`]*$")
 	// savedFile matches the name under which a page tells the reader to save a block.
 	savedFile = regexp.MustCompile("Save this as\\s`(\\S+)`")
-	shellWord = regexp.MustCompile(`'[^']*'|\S+`)
 )
 
 // checkEditedSessions follows a page that edits the source, and checks the sessions after its first edit. They run in a

@@ -73,7 +73,7 @@ func warnOfUnreadSettings(r *toml.Reader, root *toml.Node, s *Scenario) {
 	}
 	for _, setting := range server.UnreadSettings(&c.Server, c.Servers) {
 		r.Warnf(nodeAt(root, "guest.settings").Child(setting.Name).At,
-			"%s = %s has no effect (raft.Node has no method Set that accepts it; see "+
+			"%s = %s has no effect (raft/ does not accept this name or value; see "+
 				"sim/docs/testing/changing-raft.md)", setting.Name, toml.Quote(setting.Value))
 	}
 }

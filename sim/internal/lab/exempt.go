@@ -58,7 +58,7 @@ func (e Exemptions) String() string {
 	finish("liveness")
 	if e.Unmodeled > 0 {
 		clauses = append(clauses, "results were not compared with the log for "+
-			text.Count(e.Unmodeled, "command")+", from the first one that no client sent")
+			text.Count(e.Unmodeled, "command")+", after a violation of the disabled check validity")
 	}
 	if e.UnknownLogs > 0 {
 		clauses = append(clauses, "some logs and results were not compared after "+

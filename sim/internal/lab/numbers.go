@@ -238,7 +238,7 @@ func (r *Result) electionsText() string {
 			len(r.Numbers.Leaderless), formatDuration(longest))
 	}
 	if r.leaderlessCommits > 0 {
-		msg += fmt.Sprintf("; this time assumes that a leader must reach a majority at once, "+
+		msg += fmt.Sprintf("; this figure assumes that a leader must reach a majority at once, "+
 			"but %s committed during it", text.Count(r.leaderlessCommits, "request"))
 	}
 	return msg

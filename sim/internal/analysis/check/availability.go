@@ -47,7 +47,7 @@ func (c *availabilityChecker) checkHasWaited(r *record.Record, s *serverView) {
 	}
 	c.exercised[FollowerWaits]++
 	if r.At < contact.answeredAt.Add(t.shortest) {
-		c.fail(FollowerWaits, "%v campaigns, although it heard from its leader, %v, at %v, less "+
+		c.fail(FollowerWaits, "%v tries to become leader, although it heard from %v at %v, less "+
 			"than an election timeout ago", s.id, contact.leader, contact.answeredAt)
 	}
 }
