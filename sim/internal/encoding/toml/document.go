@@ -60,6 +60,7 @@ type Node struct {
 	Children       []*Node
 	byKey          map[string]*Node // index of Children; nil for small tables
 	definedBy      definition
+	start, end     int // offsets of its key-value pair or header; an array element has only end
 }
 
 // A definition is the syntax that created a table or array. In TOML, it determines how the value
@@ -205,6 +206,10 @@ func (d *document) header(e *unstable.Node) *Node {
 		if c.Shape == Array {
 			of = c.Children[len(c.Children)-1]
 		}
+		if keys.IsLast() {
+			of.start = at - (d.position(at).column - 1)
+			of.end = d.skip(at+int(key.Raw.Length), " \t]")
+		}
 	}
 	return of
 }
@@ -233,9 +238,11 @@ func (n *Node) addChild(c *Node) *Node {
 // keyValue adds a key-value pair to a table and returns the offset after it. A duplicate key keeps
 // its first value.
 func (d *document) keyValue(of *Node, e *unstable.Node, starts bool) int {
+	start := len(d.text)
 	for keys := e.Key(); keys.Next(); starts = false {
 		key := keys.Node()
 		at := d.offset(key.Raw)
+		start = min(start, at)
 		c := of.Child(string(key.Data))
 		if c != nil && (keys.IsLast() || c.definedBy != byKey) {
 			d.reportDuplicate(at, c)
@@ -247,7 +254,7 @@ func (d *document) keyValue(of *Node, e *unstable.Node, starts bool) int {
 		}
 		of = c
 		if keys.IsLast() {
-			c.definedBy = byValue
+			c.definedBy, c.start = byValue, start
 			equals := d.skip(at+int(key.Raw.Length), " \t")
 			return d.fill(c, e.Value(), d.skip(equals+1, " \t"))
 		}
@@ -280,7 +287,7 @@ func (d *document) fill(n *Node, v *unstable.Node, start int) (end int) {
 		end = d.offset(v.Raw) + int(v.Raw.Length)
 		n.Shape, n.Value = Scalar, d.scalar(v, start, end)
 	}
-	n.Text = d.original[start:end]
+	n.Text, n.end = d.original[start:end], end
 	return end
 }
 

@@ -30,9 +30,7 @@ func parseFile(from *source, data []byte) (root *Node, errs []syntaxError, parse
 		at := Position{from, len(lines), len(lines[len(lines)-1]) + 1}
 		return nil, []syntaxError{{at: at, message: text}}, false
 	}
-	data = bytes.TrimPrefix(data, []byte(byteOrderMark))
-	// A multi-line string would keep its CRLF, so that a checkout on Windows would change a value.
-	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
+	data = normalize(data)
 	d := document{source: from, text: bytes.Clone(data), original: string(data)}
 	for i, c := range data {
 		if c == '\n' {
@@ -43,6 +41,13 @@ func parseFile(from *source, data []byte) (root *Node, errs []syntaxError, parse
 	d.current = d.root
 	parsed = d.read()
 	return d.root, d.syntaxErrors, parsed
+}
+
+// normalize removes a byte order mark and converts line endings to LF. A multi-line string would
+// keep its CRLF, so that a checkout on Windows would change a value.
+func normalize(data []byte) []byte {
+	data = bytes.TrimPrefix(data, []byte(byteOrderMark))
+	return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 }
 
 // parseDocument returns the root table of a TOML document, or its first syntax error.

@@ -8,6 +8,7 @@
 //	reader.go      decoding and error collection
 //	range.go       "A..B" as shorthand for {min = A, max = B}
 //	assignment.go  overrides from flags and environment variables
+//	merge.go       edits that keep a file's comments and layout
 //	writer.go      encoding, with the origin of each value
 //	document.go    the syntax tree, with positions
 //	syntax.go      syntax errors and recovery
