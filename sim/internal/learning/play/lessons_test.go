@@ -76,13 +76,14 @@ func TestWhatALessonLeavesAlone(t *testing.T) {
 	tab := chromium.Open(t)
 	tab.Visit(pageOf(t, "default", 1), "#lesson=6")
 	for prepare, want := range map[string]bool{
-		`withValue(text, "network", "latency", "200ms")`: false,
-		`text.replace('at = "1450ms"', 'at = "450ms"')`:  false,
-		`text.replace("rho = 0.01", "rho = 0.4")`:        false,
-		`text.replace("rho = 0.01", "rho = 0.5")`:        true,
+		`text.replace('"2ms"', '"200ms"')`:              false,
+		`text.replace('at = "1450ms"', 'at = "450ms"')`: false,
+		`text.replace("rho = 0.01", "rho = 0.4")`:       false,
+		`text.replace("rho = 0.01", "rho = 0.5")`:       true,
 	} {
 		out := chromium.Eval[string](tab, fmt.Sprintf(`(async () => {
-			await page.add({ lines: "", prepare: text => %s });
+			page.editor.text = (text => %s)(page.editor.text);
+			await page.change(false);
 			const said = $("done").textContent;
 			await page.go(-1);
 			return said;

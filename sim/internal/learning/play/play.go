@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/render/viewer/page"
 )
 
@@ -45,6 +46,8 @@ func lessonTexts() map[string]string {
 		text, _, _ := strings.Cut(string(data), "\n[expect]")
 		texts[name] = strings.TrimLeft(comments.ReplaceAllString(text, ""), "\n")
 	}
+	// Like the other lessons about elections, this one has no clients. Both texts are valid.
+	texts["split-vote"], _ = toml.Merge(texts["split-vote"], "num_clients = 0\nduration = \"2s\"")
 	return texts
 }
 

@@ -1,4 +1,4 @@
-// Actions that can be added to a run. Each has a menu label (words) and the TOML that it appends (lines).
+// Actions that can be added to a run. Each has a menu label (words) and the TOML that it adds (lines).
 
 const block = (head, lines) =>
   [`[[${head}]]`, ...Object.entries(lines).map(([key, value]) => `${key} = ${value}`)].join("\n");
@@ -49,10 +49,10 @@ function actsOnMessage(run, { record }) {
 function actsOfClient(values, at, via) {
   const scripted = values.match(/^client = "c\d+"$/gm)?.at(-1), clients = Number(valueIn(values, "", "num_clients"));
   const client = scripted ? scripted.slice("client = ".length) : quoted("c" + (clients + 1));
-  const prepare = text => scripted ? text : withValue(withValue(text, "", "num_clients", clients + 1),
-    "workload", "random_others", true);
+  const newClient = scripted ? ""
+    : assignment("", "num_clients", clients + 1) + assignment("workload", "random_others", true);
   const asked = (values.match(/^put = /gm) || []).length + 1;
-  const act = (words, request) => ({ words, prepare, lines: block("workload.script", {
+  const act = (words, request) => ({ words, lines: newClient + block("workload.script", {
     at: quoted(at), client, ...request, ...via && { via: quoted(via) },
   }) });
   const where = via ? " via " + via : "";

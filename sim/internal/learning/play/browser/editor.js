@@ -21,12 +21,13 @@ class Editor {
     this.draw();
   }
 
-  // add appends lines and scrolls to them.
-  add(lines) {
-    const before = this.text.trimEnd(), begin = before && before + "\n\n";
-    this.text = begin + lines + "\n";
-    this.field.setSelectionRange(begin.length, begin.length + lines.length);
-    this.field.scrollTop = this.field.scrollHeight;
+  // update replaces the text and scrolls to the last line that has changed.
+  update(text) {
+    const old = this.text.split("\n"), lines = text.split("\n");
+    const changed = lines.findLastIndex((line, i) => line !== old.at(i - lines.length));
+    this.text = text;
+    const line = $("lines").children[changed];
+    if (line) this.field.scrollTop = line.offsetTop - this.field.clientHeight / 2;
   }
 
   // tell marks the errors and lists them as links to their lines.

@@ -38,7 +38,8 @@ function listenToHands(page) {
       const { name, text, seed, bug } = page.state;
       const comment = bug &&
         `# To run this scenario with the bug injected: sim play ${word(name + ".toml")} -bug ${bug}\n`;
-      save(name + ".toml", "text/plain", comment + withValue(text, "", "seed", quoted(seed)));
+      page.patcher.apply({ text }, assignment("", "seed", quoted(seed)),
+        seeded => save(name + ".toml", "text/plain", comment + (seeded || text)));
     },
     picture: async () => {
       await page.running; // the simulator handles one call at a time

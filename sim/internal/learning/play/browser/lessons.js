@@ -2,6 +2,8 @@
 // the page checks.
 
 const leaderless = `# No initial leader: the first election timer to expire starts an election.
+duration = "2s"
+num_clients = 0
 num_nodes = 5
 
 [raft]
@@ -13,6 +15,8 @@ latency = "10ms..20ms"
 `;
 
 const contested = `# n1 and n2 are candidates in the same term. n3's vote decides.
+duration = "2s"
+num_clients = 0
 num_nodes = 3
 
 [raft]
@@ -120,7 +124,7 @@ const allowsForDrift = ({ values }) => parseFloat(valueIn(values, "clock", "rho"
 // Each lesson has a description (see), a task, a hint, and a success test (done). The page shows learned after a
 // success. After a failure it shows the first explanation in missed whose condition holds; a condition may return a
 // record to link to. controls lists the optional controls that the lesson needs, and view is the argument of
-// Play.lookAround. A lesson that isAboutElections runs for 2s without clients, and shows no logs.
+// Play.lookAround. A lesson that isAboutElections shows no logs.
 const lessons = [
   { title: "1. Leader election", name: "election", text: leaderless, seed: "42", controls: ["seed"],
     view: { moment: 0, span: 600, plays: true }, isAboutElections: true,
@@ -222,7 +226,8 @@ const lessons = [
   { title: "Two leaders", ...calm, controls: ["zoom"], task: "Make two servers leaders at the same time.",
     hint: "An isolated leader does not learn that a new leader was elected.", done: seen("two_leaders"),
     learned: "The two leaders have different terms. The old one cannot commit anything, because it has no majority." },
-  { title: "Cause a split vote", ...calm, text: withValue(calm.text, "raft", "pre_vote", false), controls: ["zoom"],
+  { title: "Cause a split vote", ...calm, controls: ["zoom"],
+    text: calm.text.replace("[raft]", "[raft]\npre_vote = false"),
     task: "Make an election end in a split vote.",
     hint: "Crash the leader. Then force an election timeout on three servers without moving the cursor.",
     done: seen("split_vote"),

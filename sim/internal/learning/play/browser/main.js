@@ -11,10 +11,8 @@ class Play extends Page {
     this.name = document.body.dataset.name;
     this.editor = new Editor(() => this.change(true));
     this.menu = new Menu(act => this.add(act));
-    this.settings = new Settings((...value) => {
-      this.editor.text = withValue(this.editor.text, ...value);
-      this.change(true);
-    });
+    this.patcher = new Patcher(this.simulator.program);
+    this.settings = new Settings((...value) => this.edit(assignment(...value), true));
     this.bugs = new Bugs(this);
     this.seeker = new Seeker(this);
     this.shrinker = new Shrinker(this);
@@ -80,17 +78,25 @@ class Play extends Page {
     return this.again();
   }
 
-  // add applies prepare to the scenario and appends lines.
-  add({ lines, prepare = text => text }) {
+  // add adds the lines of an action to the scenario.
+  add({ lines }) {
     if (this.editor.wrong.size) return this.say("Fix the errors in the scenario first.");
-    this.editor.text = prepare(this.editor.text);
     // Playback often stops at the end of the scenario's duration, where no fault may begin.
     if (this.run.records.some(r => r.kind === "healed" && time(r) === this.moment)) {
-      this.editor.text = withValue(this.editor.text, "", "duration", quoted(stamp(2 * this.moment)));
+      lines = assignment("", "duration", quoted(stamp(2 * this.moment))) + lines;
     }
     this.moment = this.actionTime; // show the effect of the action
-    this.editor.add(lines);
-    return this.change(false);
+    return this.edit(lines, false);
+  }
+
+  // edit applies a patch to the scenario and reruns it.
+  edit(patch, isTyped) {
+    let rerun;
+    return this.running = this.patcher.apply(this.editor, patch, text => {
+      if (!text) return this.say("Fix the errors in the scenario first.");
+      this.editor.update(text);
+      rerun = this.change(isTyped);
+    }).then(() => rerun);
   }
 
   setSeed(seed) {

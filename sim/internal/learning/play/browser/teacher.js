@@ -43,8 +43,7 @@ class Lessons {
     const lesson = lessons[number - 1];
     if (!lesson) return undefined;
     const { name = "task", seed = "1", bug = "", view } = lesson;
-    let text = lesson.text || this.texts[name] || this.page.bugs.all.find(b => b.name === bug)?.case;
-    if (lesson.isAboutElections) text = withValue(withValue(text, "", "num_clients", 0), "", "duration", quoted("2s"));
+    const text = lesson.text || this.texts[name] || this.page.bugs.all.find(b => b.name === bug)?.case;
     return { name, text, seed, bug, lesson: String(number), ...view };
   }
 

@@ -1,33 +1,30 @@
-// Reading and editing values in scenario text. Only "key = value" in its section is recognized; setting a key written
-// in another form causes a duplicate key error.
+// Reading and changing the values of a scenario.
 
-// place returns the lines of text and the range of a section.
-function place(text, section) {
-  const lines = text.split("\n"), isHead = line => /^\s*\[/.test(line);
-  const head = section ? lines.findIndex(line => line.trim().startsWith(`[${section}]`)) : -1;
-  if (section && head < 0) return { lines, from: -1, to: -1 };
-  const next = lines.findIndex((line, i) => i > head && isHead(line));
-  return { lines, from: head + 1, to: next < 0 ? lines.length : next };
+// valueIn returns the value of a key, or "". values is a scenario as the simulator writes it, with one key per line.
+function valueIn(values, section, key) {
+  const sections = values.split(/^(?=\[)/m);
+  const text = section ? sections.find(text => text.startsWith(`[${section}]`)) : sections[0];
+  const line = text?.split("\n").find(line => line.startsWith(key + " = "));
+  return line ? line.slice(line.indexOf("=") + 1).trim() : "";
 }
 
-const isOf = key => line => line.split("=")[0].trim() === key;
+// assignment returns the line of a patch that sets a key.
+const assignment = (section, key, value) => `${section ? section + "." : ""}${key} = ${value}\n`;
 
-// valueIn returns the value of a key, or "".
-function valueIn(text, section, key) {
-  const { lines, from, to } = place(text, section), line = lines.slice(Math.max(0, from), to).find(isOf(key));
-  return from < 0 || !line ? "" : line.slice(line.indexOf("=") + 1).trim();
-}
-
-// withValue returns text with key set to value.
-function withValue(text, section, key, value) {
-  const { lines, from, to } = place(text, section), said = `${key} = ${value}`;
-  if (from < 0) return `${text.trimEnd()}\n\n[${section}]\n${said}\n`;
-  const at = lines.findIndex((line, i) => i >= from && i < to && isOf(key)(line));
-  if (at >= 0) lines[at] = said;
-  else if (section) lines.splice(from, 0, said);
-  else {
-    const first = lines.findIndex(line => !line.startsWith("#")); // skip leading comments
-    lines.splice(Math.max(0, first), 0, ...first > 0 && !lines[first].trim() ? ["", said] : [said]);
+// Patcher edits scenarios with the simulator's TOML parser. It has its own worker, so that no edit waits for a run.
+class Patcher {
+  constructor(program) {
+    this.program = program;
+    this.queue = Promise.resolve();
   }
-  return lines.join("\n");
+
+  // apply merges a patch into the editor's text, after all earlier patches; see toml.Merge. It calls done with the new
+  // text, or with "" if the text has errors. It drops the patch if the text has changed in the meantime.
+  apply(editor, patch, done) {
+    this.simulator ||= new Simulator(this.program);
+    return this.queue = this.queue.then(async () => {
+      const { text } = editor, [merged] = await this.simulator.ask("merge", text, patch);
+      if (text === editor.text) done(merged);
+    }).catch(error => showStatus("error", `internal error in the simulator: ${error.message}`));
+  }
 }

@@ -12,6 +12,7 @@ import (
 	"syscall/js"
 
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/learning/play/engine"
 )
 
@@ -31,6 +32,13 @@ func main() {
 		e.Story(a[0], a[1], a[2], &stream)
 		stream.flush()
 		return []any{}
+	})
+	serve("merge", 2, func(a []string) []any {
+		merged, err := toml.Merge(a[0], a[1])
+		if err != nil {
+			merged = "" // a run reports the errors in the text
+		}
+		return []any{merged}
 	})
 	serve("picture", 4, func(a []string) []any {
 		event, _ := strconv.ParseUint(a[3], 10, 64) // 0 means the start of the run
