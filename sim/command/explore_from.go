@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/scenarios"
 	"raftkv/sim/internal/apps/explore"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
@@ -88,7 +89,7 @@ func (o *exploreOptions) startFromTranscript(transcript, name string) error {
 func (o *exploreOptions) startFromRun(sh *shell, name string) error {
 	source := scenarioOptions{setOptions: o.setOptions}
 	s, _, err := source.findRun(sh, name)
-	if err != nil && o.part != "" {
+	if _, isBuiltIn := scenarios.Read(name); (err != nil || isBuiltIn) && o.part != "" {
 		return fmt.Errorf("no transcript %s in ./testdata/raft; give the path of its file",
 			text.ShellQuote(name))
 	} else if err != nil {

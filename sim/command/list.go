@@ -29,6 +29,8 @@ var scenarioGroups = []struct {
 	{"Elections and leadership",
 		`cold-start failover paused-leader poor-log disruptive-server deaf-server mixed-options
 		clock-drift no-timers transfer-under-load witness follow-clients`},
+	{"Figures of the Raft paper",
+		`figure-7 figure-8`},
 	{"Network faults",
 		`split-brain bridge one-way-cut even-cluster swizzle flaky-network long-tail wan
 		frozen-core`},
