@@ -74,6 +74,9 @@ type Lab struct {
 	spares          func(path string) bool // see [world.World.SpareFiles]
 	keepsGoroutines bool                   // see [Lab.takeGoroutines]
 	controls        *Controls              // may be nil
+
+	firstLie record.Record        // of the first fsync that persisted nothing, or zero
+	rules    timeline.RuleMatcher // has no rules if hints are skipped
 	recorded
 }
 
@@ -144,6 +147,10 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.patterns.Reset()
 	l.hash, l.retired, l.faults, l.printed = 0, nil, l.faults[:0], l.printed[:0]
 	l.released = 0
+	l.firstLie, l.rules = record.Record{}, timeline.RuleMatcher{}
+	if !l.Unread.Marks {
+		l.rules = timeline.NewRuleMatcher(MessageRules(s))
+	}
 	l.load.reset(&s.Cluster)
 	l.meter.Reset()
 	l.meter.SetRegions(clientRegions(&s.Cluster))
@@ -266,6 +273,7 @@ func (l *Lab) observe(records []record.Record) {
 		}
 	}
 	l.explainer.observe(records)
+	l.rules.Observe(records)
 	if !l.Unread.Hash {
 		l.hash = trace.Extend(l.hash, records)
 	}
@@ -346,6 +354,10 @@ func (l *Lab) measure(r *record.Record) {
 		l.released += uint64(r.Count)
 	case record.Printed:
 		l.notePrinted(r)
+	case record.Damaged:
+		if r.Success && l.firstLie.Event == 0 {
+			l.firstLie = *r
+		}
 	case record.Distrusted:
 		l.retired = append(l.retired, r.Server.String()+": "+r.Text)
 	}

@@ -210,6 +210,8 @@ type jsonViolation struct {
 	Symptom string `json:"symptom,omitempty"`
 	// a description that is the same for runs that fail in the same way. Its wording may change
 	Identity string `json:"identity"`
+	// the assumptions of the protocol that did not hold, such as clock.rho; omitted if all held
+	BrokenAssumptions []string `json:"broken_assumptions,omitempty"`
 }
 
 func (r *Result) jsonViolation() *jsonViolation {
@@ -218,7 +220,7 @@ func (r *Result) jsonViolation() *jsonViolation {
 	}
 	return &jsonViolation{
 		*encodeViolation(r.Violation), append([]inspect.Fault{}, r.Faults...), r.Symptom,
-		r.Identity(),
+		r.Identity(), r.BrokenAssumptions,
 	}
 }
 

@@ -87,6 +87,10 @@ type Result struct {
 	Printed      []Printout      // why black boxes did not converge, in their own words
 	Faults       []inspect.Fault // faults active at Violation, and stalls that had just ended
 
+	// BrokenAssumptions lists the assumptions of the protocol that did not hold in a run with a
+	// violation, such as the limit on clock drift. They need not be its cause.
+	BrokenAssumptions []string
+
 	// Unapplied describes each fault of the scenario that skipped a target, did not complete, or
 	// never started, and each message rule that matched nothing. A run with such a fault did not
 	// test what its scenario describes.
@@ -270,11 +274,15 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	if !l.Unread.Marks {
 		r.Hints = l.explainer.hints(l, s, &r)
 	}
+	if r.Violation == nil {
+		r.Hints = append(r.Hints, l.lateMessageHints(s)...)
+	}
 	return r
 }
 
 // addCircumstances adds what the run itself shows about the violation of r.
 func (l *Lab) addCircumstances(r *Result) {
+	r.BrokenAssumptions = l.brokenAssumptions(r)
 	// List thread stalls that ended shortly before the violation. The race that a stall exposes
 	// appears when the thread resumes, or one message or sync later.
 	const later = 10 * vtime.Millisecond

@@ -85,6 +85,7 @@ func (r *Result) writeFailure(b *verdictWriter) {
 	for i := range r.Faults {
 		b.entry([...]string{"during", ""}[min(i, 1)], "%v", &r.Faults[i])
 	}
+	b.entries("assumption", r.BrokenAssumptions)
 	for i := range r.Excused {
 		v := &r.Excused[i]
 		b.entry("not required", "%v (%v) at %v: %s", v.Check, categoryOf(v), v.At, v.Message)

@@ -27,61 +27,74 @@ type Party struct {
 	Client uint32
 }
 
-// rules is the progress of a timeline through [Options.Rules].
-type rules struct {
-	matched []uint64        // for each rule, the number of matching messages so far
-	delayed []record.Record // the Sent records of the delayed messages in flight
-	pending []ruleMatch     // of the current event
+// A RuleMatcher finds the messages that rules select. The zero value has no rules.
+type RuleMatcher struct {
+	Matches []RuleMatch // in the order of sending; the caller may remove them
+
+	rules   []MessageRule
+	matched []uint64 // for each rule, the number of matching messages so far
 	// named holds the operation of each request that a rule names, by client and request number.
 	named map[[2]uint32]record.Action
 }
 
-// A ruleMatch is a message that a rule has selected.
-type ruleMatch struct {
-	rule   int // index in Options.Rules
-	sent   record.Record
-	isLost bool
+// A RuleMatch is a message that a rule has selected.
+type RuleMatch struct {
+	Rule   int // the index of the rule
+	Sent   record.Record
+	IsLost bool // in the event in which it was sent
 }
 
-// observeRules notes whether r is about a message that a rule selects.
-func (s *Printer) observeRules(r *record.Record) {
+// NewRuleMatcher returns a matcher for the start of a run.
+func NewRuleMatcher(rules []MessageRule) RuleMatcher {
+	return RuleMatcher{rules: rules, matched: make([]uint64, len(rules))}
+}
+
+// Observe processes the next records of the run.
+func (all *RuleMatcher) Observe(records []record.Record) {
+	if len(all.rules) == 0 {
+		return
+	}
+	for i := range records {
+		all.observe(&records[i])
+	}
+}
+
+func (all *RuleMatcher) observe(r *record.Record) {
 	server, client := Party{Server: r.Server}, Party{Client: r.Client}
 	switch r.Kind {
 	case record.Sent:
-		s.matchRules(r, server, Party{Server: r.Peer})
+		all.match(r, server, Party{Server: r.Peer})
 	case record.Invoked, record.Retried:
-		s.matchRules(r, client, server)
+		all.match(r, client, server)
 	case record.Answered, record.Refused:
-		s.matchRules(r, server, client)
-	case record.Delivered:
-		s.noteLateArrival(r)
+		all.match(r, server, client)
 	case record.Lost, record.Missed:
-		for i := range s.rules.pending {
-			m := &s.rules.pending[i]
-			m.isLost = m.isLost || isLossOf(r, &m.sent)
+		for i := range all.Matches {
+			m := &all.Matches[i]
+			m.IsLost = m.IsLost || m.Sent.Event == r.Event && isLossOf(r, &m.Sent)
 		}
 	}
 }
 
-func (s *Printer) matchRules(r *record.Record, from, to Party) {
-	for i := range s.options.Rules {
-		rule := &s.options.Rules[i]
-		if rule.Request != 0 && !s.rules.concern(rule, r) {
+func (all *RuleMatcher) match(r *record.Record, from, to Party) {
+	for i := range all.rules {
+		rule := &all.rules[i]
+		if rule.Request != 0 && !all.concern(rule, r) {
 			continue
 		}
 		if rule.From != from || rule.To != to || r.At < rule.Since ||
 			rule.Type != 0 && rule.Type != r.Message {
 			continue
 		}
-		if s.rules.matched[i]++; s.rules.matched[i] == rule.Nth {
-			s.rules.pending = append(s.rules.pending, ruleMatch{rule: i, sent: *r})
+		if all.matched[i]++; all.matched[i] == rule.Nth {
+			all.Matches = append(all.Matches, RuleMatch{Rule: i, Sent: *r})
 		}
 	}
 }
 
 // concern reports whether r is about a request with the operation that the rule names. Only the
 // first record of a request has the operation.
-func (all *rules) concern(rule *MessageRule, r *record.Record) bool {
+func (all *RuleMatcher) concern(rule *MessageRule, r *record.Record) bool {
 	request := [2]uint32{r.Client, r.Operation}
 	if r.Kind == record.Invoked && r.Action == rule.Request {
 		if all.named == nil {
@@ -104,6 +117,27 @@ func isSameMessage(a, b *record.Record) bool {
 	return a.Server == b.Server && a.Peer == b.Peer && a.Number == b.Number
 }
 
+// rules is the progress of a timeline through [Options.Rules].
+type rules struct {
+	RuleMatcher               // its matches are those of the current event
+	late        []lateMessage // in flight
+}
+
+// A lateMessage is a message between servers that a rule has delayed or duplicated.
+type lateMessage struct {
+	sent           record.Record
+	adjective      string
+	awaitsOriginal bool // the next arrival is not the duplicate
+}
+
+// observeRules notes whether r is about a message that a rule selects.
+func (s *Printer) observeRules(r *record.Record) {
+	s.rules.observe(r)
+	if r.Kind == record.Delivered || r.Kind == record.Lost {
+		s.noteLateArrival(r)
+	}
+}
+
 // ruleSubject describes the message that is sent in r.
 func (s *Printer) ruleSubject(r *record.Record) string {
 	switch r.Kind {
@@ -115,32 +149,41 @@ func (s *Printer) ruleSubject(r *record.Record) string {
 	return s.sprintf("%v's response to %s", r.Server, requestText(r))
 }
 
-// noteLateArrival prints the delivery r if a rule delayed its message.
+// noteLateArrival prints r if it is the delivery of a late message.
 func (s *Printer) noteLateArrival(r *record.Record) {
-	i := slices.IndexFunc(s.rules.delayed, func(sent record.Record) bool {
-		return isSameMessage(&sent, r)
+	i := slices.IndexFunc(s.rules.late, func(m lateMessage) bool {
+		return isSameMessage(&m.sent, r)
 	})
 	if i < 0 {
 		return
 	}
-	sentAt := s.rules.delayed[i].At
-	s.rules.delayed = slices.Delete(s.rules.delayed, i, i+1)
-	s.printServer(r.Peer, s.sprintf("receives the delayed %s that %v sent at %v",
-		s.vocab.MessageFields(r), r.Server, sentAt))
+	m := s.rules.late[i]
+	if m.awaitsOriginal || r.Kind == record.Lost {
+		s.rules.late[i].awaitsOriginal = false
+		return
+	}
+	s.rules.late = slices.Delete(s.rules.late, i, i+1)
+	s.printServer(r.Peer, s.sprintf("receives the %s %s that %v sent at %v",
+		m.adjective, s.vocab.MessageFields(r), r.Server, m.sent.At))
 }
 
 // printRules prints the rules that applied in the current event.
 func (s *Printer) printRules() {
-	for _, m := range s.rules.pending {
-		rule := &s.options.Rules[m.rule]
+	for _, m := range s.rules.Matches {
+		rule := &s.options.Rules[m.Rule]
 		effect := rule.Effect
-		if m.isLost && !rule.Drops {
+		switch {
+		case m.IsLost && !rule.Drops:
 			effect = "is lost, so the rule has no effect"
-		} else if rule.Delays && m.sent.Kind == record.Sent {
-			s.rules.delayed = append(s.rules.delayed, m.sent)
+		case rule.Drops || m.Sent.Kind != record.Sent:
+		case rule.Delays:
+			s.rules.late = append(s.rules.late, lateMessage{sent: m.Sent, adjective: "delayed"})
+		default:
+			s.rules.late = append(s.rules.late,
+				lateMessage{sent: m.Sent, adjective: "duplicated", awaitsOriginal: true})
 		}
-		s.print(clusterRow("", s.sprintf("=== message rule %d: %s %s ===", m.rule+1,
-			s.ruleSubject(&m.sent), effect)).alert())
+		s.print(clusterRow("", s.sprintf("=== message rule %d: %s %s ===", m.Rule+1,
+			s.ruleSubject(&m.Sent), effect)).alert())
 	}
-	s.rules.pending = s.rules.pending[:0]
+	s.rules.Matches = s.rules.Matches[:0]
 }

@@ -159,7 +159,7 @@ func New(w io.Writer, o Options) *Printer {
 		who, s.logs.known = max(len("who"), widest(o.Origin.Names)), make(map[string]recurring)
 	}
 	s.out.begin(w, o.width(), o.Color, who)
-	s.out.origin, s.rules.matched = o.Origin, make([]uint64, len(o.Rules))
+	s.out.origin, s.rules.RuleMatcher = o.Origin, NewRuleMatcher(o.Rules)
 	s.clients = make([][]trackedRequest, min(o.Clients, clientsMax)+1)
 	for id := range s.servers {
 		s.servers[id].ServerState = s.cluster.Server(raft.ServerID(id))

@@ -12,18 +12,7 @@ func TimelineOptions(s *scenario.Scenario, r *lab.Result) timeline.Options {
 	o := timeline.Options{
 		Servers: s.Cluster.Servers, Clients: s.Cluster.Clients,
 		Protocol: s.Cluster.Server.Protocol, LagGrace: s.Cluster.Patience(),
-	}
-	for _, e := range s.Cluster.Network.Exceptions {
-		effect := e.Effect()
-		copies, isClient := !e.Delays() && !e.Drops(), e.From.Client+e.To.Client != 0
-		if copies && isClient && !s.Cluster.Client.UsesSessions() {
-			effect = "is not duplicated, because the clients have no sessions"
-		}
-		o.Rules = append(o.Rules, timeline.MessageRule{
-			From: timeline.Party(e.From), To: timeline.Party(e.To), Type: e.Type, Nth: e.Nth,
-			Since: e.Since, Effect: effect, Delays: e.Delays(), Drops: e.Drops(),
-			Request: e.Request,
-		})
+		Rules: lab.MessageRules(s),
 	}
 	if r == nil {
 		return o

@@ -44,3 +44,25 @@ workload.script = [
 		}
 	}
 }
+
+func TestTimelineShowsTheArrivalOfADuplicate(t *testing.T) {
+	s, err := scenario.Parse("s.toml", []byte(
+		`message = [{link = {from = "n1", to = "n2"}, nth = 3, do = "copy", by = "50ms"}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var arrivals, printed []uint64
+	new(lab.Lab).Run(s, 1, func(r *record.Record) {
+		if r.Kind == record.Delivered && r.Server == 1 && r.Peer == 2 && r.Number == 3 {
+			arrivals = append(arrivals, r.Event)
+		}
+	})
+	for _, l := range timelineLines(s, view.TimelineOptions(s, nil)) {
+		if strings.Contains(l.What, "receives the duplicated") {
+			printed = append(printed, l.Event)
+		}
+	}
+	if len(arrivals) != 2 || !slices.Equal(printed, arrivals[1:]) {
+		t.Errorf("the message arrives in events %v, but its duplicate is printed in %v", arrivals, printed)
+	}
+}

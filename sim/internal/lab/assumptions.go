@@ -1,0 +1,125 @@
+package lab
+
+import (
+	"fmt"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/record"
+)
+
+// assumptions describes what the servers of a run assume about their clocks and files.
+type assumptions struct {
+	maxDrift    int64         // in parts per billion
+	driftSource string        // states that limit; "" if there is none
+	jumpSource  string        // rules out clock jumps; "" if nothing does
+	fileFaults  faultverb.Set // the faults that a whole server does not tolerate
+}
+
+func assumptionsOf(c *world.Config, whole *claims.Server) (a assumptions) {
+	switch {
+	case whole != nil:
+		a.maxDrift, a.fileFaults = int64(whole.MaxDrift), faultverb.OfFiles&^whole.DiskFaults
+		a.driftSource = "the description sets max_drift = " + whole.MaxDrift.String()
+		if whole.SteadyClock {
+			a.jumpSource = "the description sets steady_clock"
+		}
+	case world.UsesLeases(c):
+		a.maxDrift, a.jumpSource = c.Rho, "leases assume that no clock jumps"
+		a.driftSource = "leases assume a drift of at most clock.rho = " +
+			random.Ratio(c.Rho).String()
+	}
+	return a
+}
+
+func (a *assumptions) forbidsDrift(drift int64) bool {
+	return a.driftSource != "" && max(drift, -drift) > a.maxDrift
+}
+
+// brokenAssumptions returns the value of [Result.BrokenAssumptions] for a run with a violation.
+func (l *Lab) brokenAssumptions(r *Result) (all []string) {
+	var last uint64
+	for _, v := range r.reportedViolations() {
+		last = max(last, v.Event)
+	}
+	c := l.world.ResolvedConfig()
+	a := assumptionsOf(&c, claims.Of(&l.protocol))
+	if rates := l.forbiddenRates(&a); len(rates) > 0 {
+		all = append(all, fmt.Sprintf("%s, but the clock rate is %s", a.driftSource,
+			text.JoinAnd(rates)))
+	}
+	if lie := &l.firstLie; lie.Event != 0 && lie.Event <= last {
+		all = append(all, fmt.Sprintf("fsync must make writes durable, but with storage.lie_sync "+
+			"it persisted nothing, first on %v at %v", lie.Server, lie.At))
+	}
+	for i := range l.faults {
+		began := &l.faults[i]
+		if began.Kind != record.FaultBegan || !began.Success || began.Event > last {
+			continue
+		}
+		if fact := a.brokenBy(began, &c); fact != "" {
+			all = append(all, fmt.Sprintf("%s on %v (fault #%d, at %v)", fact, began.Servers,
+				began.Number, began.At))
+		}
+	}
+	return append(all, l.brokenByClients(&c, r)...)
+}
+
+// forbiddenRates lists the clock rates that a rules out, each with its servers.
+func (l *Lab) forbiddenRates(a *assumptions) (rates []string) {
+	for left := l.world.Started(); left != 0; {
+		drift := world.BaseDrift(l.world, left.Next(raft.None))
+		var alike raft.ServerSet
+		for id := left.Next(raft.None); id != raft.None; id = left.Next(id) {
+			if world.BaseDrift(l.world, id) == drift {
+				alike = alike.With(id)
+			}
+		}
+		left &^= alike
+		if a.forbidsDrift(drift) {
+			rates = append(rates, fmt.Sprintf("%s on %v", rateText(drift), alike))
+		}
+	}
+	return rates
+}
+
+// rateText formats a drift as a multiple of the true rate.
+func rateText(drift int64) string { return random.Ratio(int64(random.One)+drift).String() + "x" }
+
+// brokenBy states the assumption that a fault of c breaks, or returns "".
+func (a *assumptions) brokenBy(began *record.Record, c *world.Config) string {
+	switch verb := faultverb.Of(began.Verb); {
+	case verb.Clock == faultverb.BoundedDrift && a.forbidsDrift(c.Faults[began.Number-1].Drift):
+		return a.driftSource + ", but the clock rate is " + rateText(c.Faults[began.Number-1].Drift)
+	case verb.Clock == faultverb.UnboundedError && a.jumpSource != "":
+		return a.jumpSource + ", but the clock jumps"
+	case verb.Safety == faultverb.Unsafe:
+		return fmt.Sprintf("Raft assumes that durable state is never reset, but %v is injected",
+			began.Verb)
+	case a.fileFaults.Has(uint8(began.Verb)):
+		return fmt.Sprintf("the description's disk_faults omits %v, but it is injected", began.Verb)
+	}
+	return ""
+}
+
+// brokenByClients lists the settings that give up a guarantee that r has violated.
+func (l *Lab) brokenByClients(c *world.Config, r *Result) (all []string) {
+	isNonlinearizable := l.checker.Status(check.Linearizability) == check.Violated
+	hasRetried := c.Client.NoSessions && r.Marks[coverage.OfKind(record.Retried)] > 0
+	if hasRetried && (isNonlinearizable || l.checker.Status(check.Sessions) == check.Violated) {
+		all = append(all, "a retry needs a session, but clients retry with "+
+			"workload.sessions = false")
+	}
+	if isNonlinearizable && l.world.StaleReads() && r.Exempt.StaleReads == 0 &&
+		r.Marks[coverage.OfKind(record.TakenToRead)] > 0 {
+		all = append(all, `a linearizable read needs a current leader, but with raft.reads = `+
+			`"stale" any server responds from its own state`)
+	}
+	return all
+}

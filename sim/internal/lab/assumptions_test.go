@@ -1,0 +1,65 @@
+package lab
+
+import (
+	"strings"
+	"testing"
+
+	"raftkv/scenarios"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/record"
+)
+
+func TestBrokenAssumptions(t *testing.T) {
+	const (
+		leases = "raft.reads = 'lease'\n"
+		drift  = "[[fault]]\nat = '1ms'\ndo = 'clock_drift'\nnode = 'n2'\ndrift = -0.2\n"
+		jump   = "[[fault]]\ndo = 'clock_jump'\nnode = 'n3'\njump = '-1ms'\n"
+	)
+	var l Lab // shared, because a run must not inherit anything from the previous one
+	for _, c := range []struct {
+		name, patch string
+		want        int
+	}{
+		{"canary", "", 1},
+		{"lease-drift", "", 1},
+		{"lease-drift", "clock.rho = 0.49", 0}, // it passes
+		{"lease-drift", jump + "at = '1ms'", 2},
+		{"lease-drift", jump + "at = '2s'", 1}, // after the violation
+		{"old-backup", "", 1},
+		{"reinstalled", "clock.drift = {min = 0.1, max = 0.1}\n" + drift + jump + "at = '1ms'", 1}, // no leases
+		{"reinstalled", leases + drift, 2},
+		{"reinstalled", leases + "clock.rho = 0.2\n" + drift, 1},
+		{"lost-reply-no-session", "", 1},
+		{"minority-read-stale", "checks.exempt_stale_reads = false", 1},
+	} {
+		data, _ := scenarios.Read(c.name)
+		text, err := toml.Merge(string(data), c.patch)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := l.Run(parse(t, c.name, text), 1, nil)
+		if len(r.BrokenAssumptions) != c.want {
+			t.Errorf("%s with %q breaks %q, want %d assumptions", c.name, c.patch, r.BrokenAssumptions, c.want)
+		}
+		golden.Printf(t, "%s", strings.Join(append([]string{c.name}, r.BrokenAssumptions...), "\n\t"))
+	}
+}
+
+func TestAssumptionsOfADescription(t *testing.T) {
+	faults := &world.Config{Faults: []fault.Fault{{Drift: int64(random.One / 10)}}}
+	strict := assumptionsOf(new(world.Config), &claims.Server{MaxDrift: random.One / 20, SteadyClock: true})
+	tolerant := assumptionsOf(new(world.Config),
+		&claims.Server{MaxDrift: random.One / 10, DiskFaults: faultverb.OfFiles})
+	for _, verb := range []record.Verb{record.ClockDrift, record.ClockJump, record.IOError} {
+		began := &record.Record{Verb: verb, Number: 1}
+		if a, b := strict.brokenBy(began, faults), tolerant.brokenBy(began, faults); a == "" || b != "" {
+			t.Errorf("%v breaks %q and %q, want only an assumption of the strict description", verb, a, b)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package lab
+
+import (
+	"fmt"
+	"slices"
+
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// MessageRules returns the [[message]] tables of s.
+func MessageRules(s *scenario.Scenario) (rules []timeline.MessageRule) {
+	for _, e := range s.Cluster.Network.Exceptions {
+		effect := e.Effect()
+		copies, isClient := !e.Delays() && !e.Drops(), e.From.Client+e.To.Client != 0
+		if copies && isClient && !s.Cluster.Client.UsesSessions() {
+			effect = "is not duplicated, because the clients have no sessions"
+		}
+		rules = append(rules, timeline.MessageRule{
+			From: timeline.Party(e.From), To: timeline.Party(e.To), Type: e.Type, Nth: e.Nth,
+			Since: e.Since, Effect: effect, Delays: e.Delays(), Drops: e.Drops(),
+			Request: e.Request,
+		})
+	}
+	return rules
+}
+
+// lateMessageHints returns a hint for each message that a rule has delayed or duplicated, and that
+// is still in flight.
+func (l *Lab) lateMessageHints(s *scenario.Scenario) (hints []Hint) {
+	for _, m := range l.rules.Matches {
+		rule := &s.Cluster.Network.Exceptions[m.Rule]
+		if rule.Drops() || m.IsLost {
+			continue
+		}
+		for _, u := range slices.Backward(l.world.Upcoming()) {
+			if !u.Queued && u.At >= m.Sent.At.Add(rule.By) && delivers(&u, &m.Sent) {
+				hints = append(hints, Hint{Says: fmt.Sprintf("The run ended before the message of "+
+					"rule %d arrived (%v). To see its effect, add a request after %v.",
+					m.Rule+1, rule, u.At)})
+				break
+			}
+		}
+	}
+	return hints
+}
+
+// delivers reports whether u is the arrival of the message that is sent in r.
+func delivers(u *world.Upcoming, r *record.Record) bool {
+	kind := world.ResponseArrives
+	switch r.Kind {
+	case record.Sent:
+		return u.Kind == world.MessageArrives && u.Number == r.Number &&
+			u.Message.From == r.Server && u.Message.To == r.Peer
+	case record.Invoked, record.Retried:
+		kind = world.RequestArrives
+	}
+	return u.Kind == kind && u.Server == r.Server &&
+		u.Client == r.Client && u.Request.Operation == r.Operation
+}
