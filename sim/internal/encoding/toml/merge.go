@@ -83,7 +83,8 @@ func (e *editor) set(path []string, value string) {
 	case depth == len(path) && n.isInline():
 		e.splice(n.end-len(n.Text), n.end, value+n.innerComments())
 	case depth == len(path): // a table that is spread over several keys or headers
-		if e.removeLast(n); e.err == nil {
+		e.removeLast(n)
+		if e.err == nil {
 			e.set(path, value)
 		}
 	case n.Shape != Table:

@@ -97,7 +97,8 @@ func TestClickThroughTheManual(t *testing.T) {
 		} {
 			chromium.Eval[any](l.Tab, `page.goToEvent(page.run.records.find(r => r.message === "AppendEntries").event)`)
 			l.wait()
-			if l.press(click[0], click[1]); click[2] != "" {
+			l.press(click[0], click[1])
+			if click[2] != "" {
 				l.press("#menu button", click[2])
 			}
 			after, edited := run(l.Tab)

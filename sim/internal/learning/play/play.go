@@ -16,7 +16,6 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/render/viewer/page"
 )
 
@@ -46,8 +45,9 @@ func lessonTexts() map[string]string {
 		text, _, _ := strings.Cut(string(data), "\n[expect]")
 		texts[name] = strings.TrimLeft(comments.ReplaceAllString(text, ""), "\n")
 	}
-	// Like the other lessons about elections, this one has no clients. Both texts are valid.
-	texts["split-vote"], _ = toml.Merge(texts["split-vote"], "num_clients = 0\nduration = \"2s\"")
+	// Like the other lessons about elections, this one runs for 2s without clients.
+	texts["split-vote"] = strings.Replace(texts["split-vote"],
+		"num_clients = 2", "num_clients = 0\nduration = \"2s\"", 1)
 	return texts
 }
 

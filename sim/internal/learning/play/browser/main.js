@@ -134,11 +134,12 @@ class Play extends Page {
     if (!answer.heading) return this.say(`Cannot run the scenario: ${answer.mistakes[0].text}`, "no-run");
     this.take({ ...answer, state });
     performance.mark("shown");
-    const story = await this.simulator.story(file); // slow, so it comes after drawing
+    const { story, progress } = await this.simulator.story(file) || {}; // slow, so it comes after drawing
     if (turn !== this.turn) return;
     this.shown.packed = await packed(state.text);
     this.remember(); // also slow
     if (!story) return;
+    this.run.progress = progress;
     this.run.tell(story);
     this.story.tell(story);
     this.told = 0;

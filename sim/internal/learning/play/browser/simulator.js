@@ -111,9 +111,10 @@ class Simulator {
     return answer && { told: JSON.parse(answer[0]), lines: this.lines, mistakes: [] };
   }
 
-  // story returns the timeline of a run.
+  // story returns the timeline of a run and the progress of its leaders.
   async story({ name, text, seed }) {
-    return await this.ask("story", name, text, seed) && this.lines;
+    const answer = await this.ask("story", name, text, seed);
+    return answer && { story: this.lines, progress: new Progress(JSON.parse(answer[0])) };
   }
 }
 

@@ -13,6 +13,7 @@ function tellVerdict({ heading, result }) {
   $("name").replaceChildren(heading.scenario + " ", element("span", {}, "seed " + heading.seed));
   $("verdict").textContent = heading.verdict;
   $("verdict").className = "verdict " + heading.status;
+  $("exempt").textContent = heading.exempt ?? "";
   $("numbers").textContent = [heading.numbers, heading.part].filter(Boolean).join(". ");
   $("hash").textContent = heading.trace;
   $("words").textContent = heading.words;
@@ -27,11 +28,12 @@ const harmIn = ({ violations: [first, ...later] }) => first.kind === "lemma" && 
 
 const linkTo = (event, words = String(event)) => element("a", { href: "#event=" + event }, words);
 
-function whatWentWrong({ check, rule, event, message, faults }, harm) {
+function whatWentWrong({ check, rule, event, message, faults, assumptions = [] }, harm) {
   return [
     element("p", {}, "Check ", element("b", {}, check), " failed at event ", linkTo(event), `: ${message}.`),
     element("p", {}, `Rule: ${rule}.`),
     ...faults?.length ? [element("p", {}, `Active faults: ${faults.join("; ")}.`)] : [],
+    ...assumptions.map(fact => element("p", {}, element("b", {}, "Broken assumption:"), ` ${fact}.`)),
     ...harm ? [element("p", { id: "consequence" },
       "Consequence at event ", linkTo(harm.event), `: ${harm.message}.`)] : [],
   ];

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/render/chart"
@@ -65,6 +66,16 @@ func (e *Engine) Values(name, text, seed string) string {
 		return ""
 	}
 	return string(s.TOML())
+}
+
+// Merge applies a patch to the text of a scenario; see [toml.Merge]. It returns "" if an error in
+// the text prevents that. [Engine.Run] reports the error.
+func Merge(text, patch string) string {
+	merged, err := toml.Merge(text, patch)
+	if err != nil {
+		return ""
+	}
+	return merged
 }
 
 // eventsMax limits the events of a run in the browser, regardless of the scenario's own limit. A
@@ -140,12 +151,15 @@ func (e *Engine) view(
 	return v, result
 }
 
-// Story writes the timeline of a run, or nothing if the scenario is invalid. It is separate from
-// [Engine.Run] so that the page can draw the run first.
-func (e *Engine) Story(name, text, seed string, timeline Lines) {
-	if s, number, err := read(name, text, seed); err == nil {
-		e.view(s, number, nil, timeline)
+// Story writes the timeline of a run and returns its [view.View.Progress]. It does neither if the
+// scenario is invalid. It is separate from [Engine.Run] so that the page can draw the run first.
+func (e *Engine) Story(name, text, seed string, timeline Lines) (progress []byte) {
+	s, number, err := read(name, text, seed)
+	if err != nil {
+		return nil
 	}
+	v, _ := e.view(s, number, nil, timeline)
+	return v.Progress(s)
 }
 
 // Picture returns an SVG diagram of the run around the given event, or "" if the scenario is

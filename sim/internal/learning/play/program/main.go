@@ -12,7 +12,6 @@ import (
 	"syscall/js"
 
 	_ "raftkv/sim/guest/multipaxos"
-	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/learning/play/engine"
 )
 
@@ -29,17 +28,11 @@ func main() {
 		return jsonResult(&answer)
 	})
 	serve("story", 3, func(a []string) []any {
-		e.Story(a[0], a[1], a[2], &stream)
+		progress := e.Story(a[0], a[1], a[2], &stream)
 		stream.flush()
-		return []any{}
+		return []any{string(progress)}
 	})
-	serve("merge", 2, func(a []string) []any {
-		merged, err := toml.Merge(a[0], a[1])
-		if err != nil {
-			merged = "" // a run reports the errors in the text
-		}
-		return []any{merged}
-	})
+	serve("merge", 2, func(a []string) []any { return []any{engine.Merge(a[0], a[1])} })
 	serve("picture", 4, func(a []string) []any {
 		event, _ := strconv.ParseUint(a[3], 10, 64) // 0 means the start of the run
 		return []any{e.Picture(a[0], a[1], a[2], event)}

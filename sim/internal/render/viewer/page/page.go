@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/base64"
+	"fmt"
 	"html/template"
 	"io"
 
@@ -61,11 +62,13 @@ func (p *Page) Write(w io.Writer) error {
 	if err != nil {
 		return err
 	}
+	var progress gzipBuffer
+	fmt.Fprintf(progress.begin(), "%s\n", p.view.Progress(p.scenario))
 	page := templateData{
 		Heading: p.view.Heading(), Opens: p.initialEvent,
 		TOML:   string(p.scenario.Seeded(p.result.Seed).Record(scenario.Saved{})),
 		Result: template.JS(p.result.JSON(0)), Around: template.JS(around),
-		Trace: p.trace.text(), Story: p.timeline.text(),
+		Trace: p.trace.text(), Story: p.timeline.text(), Progress: progress.text(),
 	}
 	for _, picture := range p.Charts() {
 		if p.result.Ops.Total == 0 && picture.Name != "leaders" {
@@ -86,6 +89,7 @@ type templateData struct {
 	Around   template.JS // see [view.View.Metadata]
 	Trace    template.HTML
 	Story    template.HTML
+	Progress template.HTML // see [view.View.Progress]
 }
 
 // A gzipBuffer compresses data for embedding in a page.

@@ -25,7 +25,8 @@ var shared = Parts{
 	Files: browserDir{}, Page: "views.html", Styles: []string{"page.css"},
 	Scripts: []string{
 		"servers.js", "run.js", "timers.js", "timeline.js", "attempts.js", "links.js", "cluster.js",
-		"events.js", "blackbox.js", "whole.js", "controls.js", "cursor.js",
+		"progress.js", "events.js", "history.js", "blackbox.js", "whole.js", "controls.js",
+		"cursor.js",
 	},
 }
 

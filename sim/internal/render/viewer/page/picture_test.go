@@ -34,8 +34,8 @@ type screenshot struct {
 func TestPictures(t *testing.T) {
 	const root = "../../../../../"
 	for _, picture := range []screenshot{
-		{"default", "-scenario scenarios/default.toml -seed 42", "README.md", "", "", 900},
-		{"lost-reply", "lost-reply@1", "sim/docs/getting-started.md", "#event=194", "--", 860},
+		{"default", "-scenario scenarios/default.toml -seed 42", "README.md", "", "", 1040},
+		{"lost-reply", "lost-reply@1", "sim/docs/getting-started.md", "#event=194", "--", 895},
 		{"figure-8", "zoo run older-term-counted", "sim/docs/learning/lessons.md", "", "", 972},
 	} {
 		path := "testdata/pictures/" + picture.name + ".png"
@@ -72,7 +72,7 @@ func takeScreenshot(t *testing.T, path string, s screenshot) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	tab := chromium.Open(t)
-	tab.Do(chromedp.EmulateViewport(1180, s.height, chromedp.EmulateScale(1.2)))
+	tab.Do(chromedp.EmulateViewport(1180, s.height))
 	tab.Visit(dir+"/index.html", s.fragment)
 	if s.keys != "" {
 		tab.Press(s.keys)

@@ -57,11 +57,11 @@ func groupsOf(r *record.Record) (groups [][]string) {
 	}
 	sides, _, _ := strings.Cut(r.Text, frozen.FaultBridgedBy)
 	for side := range strings.SplitSeq(sides, frozen.FaultGroups) {
-		if group := serverName.FindAllString(side, -1); group != nil {
+		if group := partyName.FindAllString(side, -1); group != nil {
 			groups = append(groups, group)
 		}
 	}
 	return groups
 }
 
-var serverName = regexp.MustCompile(`\bn\d+\b`)
+var partyName = regexp.MustCompile(`\b[nc]\d+\b`)

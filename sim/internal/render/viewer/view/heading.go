@@ -19,6 +19,7 @@ type Heading struct {
 	Seed      string     `json:"seed"` // a string, because JSON numbers may lose digits
 	Status    string     `json:"status"`
 	Verdict   string     `json:"verdict"`
+	Exempt    string     `json:"exempt,omitempty"` // what the checks of a passing run have left out
 	Numbers   string     `json:"numbers"`
 	Part      string     `json:"part,omitempty"` // describes the events shown, if not all
 	Violation *Violation `json:"violation,omitempty"`
@@ -39,7 +40,8 @@ type Violation struct {
 	Failure  string   `json:"failure,omitempty"`  // see [explanationOf]
 	Hints    []string `json:"hints,omitempty"`
 
-	Goroutines string `json:"goroutines,omitempty"` // see [lab.Result.Goroutines]
+	Assumptions []string `json:"assumptions,omitempty"` // see [lab.Result.BrokenAssumptions]
+	Goroutines  string   `json:"goroutines,omitempty"`  // see [lab.Result.Goroutines]
 }
 
 // Heading returns the heading of the run.
@@ -54,7 +56,7 @@ func (v *View) Heading() Heading {
 	}
 	return Heading{
 		Scenario: r.Scenario, Seed: strconv.FormatUint(r.Seed, 10),
-		Status: string(r.Status), Verdict: verdictOf(r),
+		Status: string(r.Status), Verdict: verdictOf(r), Exempt: exempt(r),
 		Numbers: fmt.Sprintf("%s, %s; %s in %s; %v", text.Count(uint64(r.Nodes), "server"),
 			text.Count(uint64(r.Clients), "client"), text.Count(r.Events, "event"),
 			simulated, ending),
@@ -68,6 +70,23 @@ func verdictOf(r *lab.Result) string {
 		return "PASS: the expected violation occurred"
 	}
 	return strings.ToUpper(string(r.Status))
+}
+
+// exempt describes what a passing run was not checked for, or returns "".
+func exempt(r *lab.Result) string {
+	if r.Status != lab.Pass {
+		return ""
+	}
+	var clauses []string
+	if counts := r.Exempt.String(); counts != "" {
+		clauses = append(clauses, counts)
+	}
+	for _, c := range r.Checks {
+		if c.Status == check.Excused {
+			clauses = append(clauses, c.Check.String()+" was not required")
+		}
+	}
+	return strings.Join(clauses, "; ")
 }
 
 // unmet describes the expectations that r does not meet, or returns "" if there are none.
@@ -102,6 +121,7 @@ func (v *View) violation() *Violation {
 		Rule:  cmp.Or(v.vocab.Rules[r.Violation.Check.String()], r.Violation.Check.Rule()),
 		Event: r.Violation.Event, Message: r.Violation.Message,
 		Stores: r.StoreDifference(), Evidence: r.Evidence(0), Goroutines: r.Goroutines(),
+		Assumptions: r.BrokenAssumptions,
 	}
 	if violation.Evidence == "" { // black boxes have only the entries of the verdict
 		violation.Failure = explanationOf(*r)
@@ -121,7 +141,7 @@ func explanationOf(r lab.Result) string {
 	r.Violations = slices.DeleteFunc(slices.Clone(r.Violations), func(v check.Violation) bool {
 		return v.Event == r.Violation.Event
 	})
-	r.Violation, r.Faults, r.Hints = nil, nil, nil
+	r.Violation, r.Faults, r.Hints, r.BrokenAssumptions = nil, nil, nil, nil
 	if len(r.Violations) > 0 {
 		r.Violation = &r.Violations[0]
 	}

@@ -271,3 +271,13 @@ func (v *View) Metadata() ([]byte, error) {
 		"outcomes": outcomes, "actions": actions, "blocked": v.blocked, "timers": v.timers,
 	})
 }
+
+// Progress returns each leader's nextIndex and matchIndex in the view's run of s, as JSON. No
+// record has these indexes, so it repeats the run. Only raftkv/raft exposes them.
+func (v *View) Progress(s *scenario.Scenario) []byte {
+	r := v.result
+	if r.Guest != nil || r.Stuck != "" {
+		return []byte("[]")
+	}
+	return inspect.Progress(&s.ForSeed(r.Seed).Cluster, r.Seed, v.from, v.to)
+}

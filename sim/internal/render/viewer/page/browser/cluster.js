@@ -88,21 +88,31 @@ class Logs {
     this.table = table;
   }
 
-  draw(servers) {
+  draw(servers, event) {
     const all = [...servers].filter(s => s.life !== "absent" && s.life !== "gone");
     const columns = Math.max(4, Math.floor((this.table.parentElement.clientWidth - 64) / 44));
-    const last = Math.max(1, ...all.map(s => s.end)), first = Math.max(1, last - columns + 1);
+    const [leader] = all.filter(s => s.role === "leader").sort((a, b) => b.term - a.term);
+    const progress = all.map(s => leader && this.run.progress.at(leader.name, s.name, event));
+    const hasProgress = progress.some(Boolean);
+    const last = Math.max(1, ...all.map(s => s.end), hasProgress ? leader.end + 1 : 0);
+    const first = Math.max(1, last - columns + 1);
     const indexes = Array.from({ length: Math.min(columns, last - first + 1) }, (_, i) => first + i);
-    const key = JSON.stringify([indexes[0], indexes.length]) +
+    const key = JSON.stringify([indexes[0], indexes.length, progress]) +
       all.map(s => [s.name, s.look, s.commit, s.applied, s.start, s.last, s.log.at(-1)?.entry_term,
         ...[...s.accepted].map(([slot, { term }]) => [slot, term])]);
     if (key === this.key) return;
     this.key = key;
     const head = [this.run.words.Entry, ...indexes].map(text => `<th scope="col">${text}</th>`).join("");
-    const rows = all.map(server => ({
-      names: [server.name], look: server.look, cells: this.cells(server, indexes),
-    }));
-    this.table.innerHTML = `<tr>${head}</tr>` + together(rows).map(row).join("");
+    const rows = together(all.map((server, i) => ({
+      names: [server.name], look: server.look, cells: this.cells(server, indexes), ...progress[i],
+    })));
+    this.table.innerHTML = `<tr>${head}</tr>` + rows.map(row).join("");
+    rows.forEach(({ match, next }, i) => {
+      const cells = this.table.rows[i + 1].querySelectorAll("td:not(.behind)");
+      cells[match - first]?.setAttribute("data-match", match);
+      cells[next - first]?.setAttribute("data-next", next);
+    });
+    $("indexes").textContent = hasProgress ? `● matchIndex and ▲ nextIndex on the leader, ${leader.name}` : "";
   }
 
   cells(server, indexes) {
@@ -144,16 +154,17 @@ function together(rows) {
   if (rows.length <= 12) return rows;
   const alike = new Map();
   for (const row of rows) {
-    const key = row.cells + ["down", "paused"].includes(row.look);
+    const key = [row.cells, row.match, row.next, ["down", "paused"].includes(row.look)].join();
     if (alike.has(key)) alike.get(key).names.push(...row.names);
     else alike.set(key, row);
   }
   return [...alike.values()];
 }
 
-function row({ names: [first, ...others], look, cells }) {
+function row({ names: [first, ...others], look, cells, match, next }) {
   const more = others.length ? ` +${others.length}` : "";
-  const head = `<th scope="row" title="${[first, ...others].join(" ")}">${first}${more}</th>`;
+  const progress = next ? `<br><small>●${match}</small><small>▲${next}</small>` : "";
+  const head = `<th scope="row" title="${[first, ...others].join(" ")}">${first}${more}${progress}</th>`;
   return `<tr class="${look}">${head}${cells}</tr>`;
 }
 

@@ -38,7 +38,7 @@ class Page {
     this.overview = new Overview(run, $("overview"));
     this.ring = this.ringOf(run);
     this.logs = new (run.words.Level ? AppliedCommands : Logs)(run, $("logs"));
-    this.views = run.presenter.views(run, this);
+    this.views = run.presenter.views(run);
     this.story.tell(run.story);
     $("event").max = run.records.at(-1).event;
     this.stops = {
@@ -145,7 +145,7 @@ class Page {
     this.timeline.draw(this.moment);
     this.overview.draw(this.moment, this.timeline.scale);
     this.ring.draw(run.servers, this.event, this.moment);
-    this.logs.draw(run.servers);
+    this.logs.draw(run.servers, this.event);
     for (const view of this.views) view.draw(this.event);
     this.story.goTo(this.event);
     this.tell();

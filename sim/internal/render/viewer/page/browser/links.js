@@ -31,7 +31,9 @@ class Links {
   draw(servers, moment) {
     const present = [...servers].filter(s => s.life !== "absent" && s.life !== "gone");
     const names = present.map(s => s.name), lists = this.blockedAt(present, moment);
-    const key = names + ";" + lists.join(";");
+    const partitions = this.run.faults.all.filter(({ verb, clients, from, to_ns: to }) =>
+      verb === "partition" && clients && from <= moment && (to < 0 || to / 1e6 > moment));
+    const key = [names, ...lists, partitions.map(fault => fault.event)].join(";");
     if (key === this.key) return;
     this.key = key;
     const blocked = new Map(names.map((name, i) => [name, new Set(lists[i])]));
@@ -47,7 +49,7 @@ class Links {
     this.marks.replaceChildren(...within.slice(0, Links.marked).flatMap(({ ends, isOneWay }) => [
       ...this.pairs.length ? [] : [this.line(ends, { class: "broken" })], ...isOneWay ? [this.arrow(ends)] : [],
     ]));
-    $("partition").textContent = this.caption(groups, within);
+    $("partition").textContent = this.caption(withClients(groups, partitions), within);
   }
 
   // shade returns the background of one side of a partition.
@@ -72,6 +74,16 @@ class Links {
       : within.map(({ ends, isOneWay }) => ends.join(isOneWay ? " → " : " ↔ ")).join(", ");
     return [groups.length > 1 && `Partition: ${sides}`, links && `Blocked: ${links}`].filter(Boolean).join(". ");
   }
+}
+
+// withClients adds each client that the partitions name to the groups that it can reach, or else to a group of its own.
+function withClients(groups, partitions) {
+  const clients = [...new Set(partitions.flatMap(fault => fault.clients))];
+  const reaches = (client, group) => group.some(server => partitions.every(fault =>
+    !fault.clients.includes(client) || fault.groups.some(side => side.includes(client) && side.includes(server))));
+  const isolated = clients.filter(client => !groups.some(group => reaches(client, group)));
+  const sides = groups.map(group => [...group, ...clients.filter(client => reaches(client, group))]);
+  return isolated.length ? [...sides, isolated] : sides;
 }
 
 const pairsOf = names => names.flatMap((a, i) => names.slice(i + 1).map(b => [a, b]));

@@ -33,7 +33,10 @@ async function open() {
   const [result, around] = ["result", "around"].map(id => JSON.parse($(id).textContent));
   const page = new Page();
   if (around.words.Origin) $("speed").value = "1"; // real logs have sparse events
-  page.show(new Run(lines, result, around, story));
+  const run = new Run(lines, result, around, story);
+  if ($("progress")) run.progress = new Progress(...await unpack("progress")); // real logs have none
+  page.show(run);
+  if (run.presenter.showsHistory(run)) page.views.push(new KeyHistory(run, page));
   tellClash(page.run);
   tellStall(around.stall);
   listen(page);

@@ -84,10 +84,12 @@ class Presenter {
   forms = recordForms;
   kinds = new MessageKinds();
   Requests = Requests;
+  anomaly = {}; // the requests that conflict with a wrong read
 
   constructor({ actions }) { this.actions = actions; }
 
   views() { return []; } // in addition to those of every run
+  showsHistory(run) { return KeyHistory.isSmall(run) || run.requests.all.some(r => r.wrong); }
   sampleSearch({ names, words }) { return `${names[2] || "n3"} ${words.Vote}`; }
   effectOf({ point }) { return point === undefined ? "did not take effect" : `took effect at ${inWords(point)}`; }
 }
@@ -122,6 +124,7 @@ class Run {
     this.invokedBy = new Map(); // "invoked" record by client and request number
     this.read();
     this.timers = new ElectionTimers(this, timers);
+    this.progress = new Progress();
     this.readFaults(faults || []);
     this.readMargins(result.margin || []);
     this.tell(story);
@@ -137,6 +140,9 @@ class Run {
 
   // own returns the protocol's own name for a role or a message.
   own(name) { return this.words.Names?.[name] ?? name; }
+
+  // resultOf returns the value that a request has read, or else its outcome.
+  resultOf(request) { return withoutPadding(request.answer || this.outcomes[request.outcome]); }
 
   // requestOf returns the "invoked" record of the request that r concerns, if the page includes it.
   requestOf(r) { return this.invokedBy.get(r.client + "/" + r.operation); }

@@ -113,22 +113,37 @@ function prepare(canvas, height) {
   return pen;
 }
 
-// Lanes assigns spans to rows so that they do not overlap, up to lanesMax rows.
+// pack assigns spans to rows so that they do not overlap, up to lanesMax rows. The rows have no names.
+function pack(spans) {
+  const ends = [];
+  for (const span of spans) {
+    let lane = ends.findIndex(end => end <= span.from);
+    if (lane < 0) lane = ends.length < lanesMax ? ends.length : ends.indexOf(Math.min(...ends));
+    ends[lane] = Math.max(ends[lane] || 0, span.to, span.point || 0);
+    span.lane = lane;
+  }
+  return ends.map(() => "");
+}
+
+// packByClient assigns requests to rows and returns their names. Clients share rows only if they need too many.
+function packByClient(requests) {
+  const { names, rows } = rowsByClient(requests, r => r.from, r => r.to);
+  if (names.length > lanesMax) return pack(requests);
+  for (const [request, row] of rows) request.lane = row;
+  return names;
+}
+
+// Lanes places rows of spans, given the name of each row.
 class Lanes {
-  constructor(spans, top, room) {
-    const ends = [];
-    for (const span of spans) {
-      let lane = ends.findIndex(end => end <= span.from);
-      if (lane < 0) lane = ends.length < lanesMax ? ends.length : ends.indexOf(Math.min(...ends));
-      ends[lane] = Math.max(ends[lane] || 0, span.to, span.point || 0);
-      span.lane = lane;
-    }
+  constructor(names, top, room) {
+    this.names = names;
     this.top = top;
-    this.pitch = Math.min(17, room / ends.length);
+    this.pitch = Math.min(17, room / names.length);
     this.thick = this.pitch - Math.min(3, this.pitch / 4);
-    this.bottom = top + ends.length * this.pitch;
+    this.bottom = top + names.length * this.pitch;
   }
 
+  get showsNames() { return Boolean(this.names[0]) && this.pitch >= 10; }
   get isEmpty() { return this.bottom === this.top; }
   y(span) { return this.top + span.lane * this.pitch; }
 }
@@ -141,7 +156,7 @@ class Timeline {
     this.canvas = canvas;
     this.scale = new Scale(run, canvas);
     this.drawn = []; // the shapes that the pointer can select
-    this.faults = new Lanes(run.faults.all, 22, roomForFaults);
+    this.faults = new Lanes(pack(run.faults.all), 22, roomForFaults);
     this.rowHeight = Math.max(16, Math.min(tallestRow(), 330 / run.names.length));
     this.margin = this.faults.bottom + 3;
     this.top = this.margin + (run.margins.all.length ? marginHeight + 6 : 3);
@@ -149,8 +164,8 @@ class Timeline {
     // Commit indexes and violations have rows below the servers, where no message is drawn.
     this.violationsTop = this.bottom + (run.commits.length ? commitHeight : 0);
     const clientsTop = this.violationsTop + (run.result.violations.length ? violationHeight : 0) + 4;
-    this.clientFaults = new Lanes(run.clientFaults.all, clientsTop, roomForClientFaults);
-    this.requests = new Lanes(run.requests.all, this.clientFaults.bottom, roomForRequests);
+    this.clientFaults = new Lanes(pack(run.clientFaults.all), clientsTop, roomForClientFaults);
+    this.requests = new Lanes(packByClient(run.requests.all), this.clientFaults.bottom, roomForRequests);
     this.height = this.requests.bottom + 4;
     this.rows = new Map(run.names.map((name, i) => [name, this.top + (i + 0.5) * this.rowHeight]));
   }
@@ -241,7 +256,9 @@ class Timeline {
     this.pen.font = "600 12px system-ui, sans-serif";
     for (const [name, y] of this.rows) this.text([name, name.slice(0, 12) + "…"], 4, y, gutter - 4, "ink");
     this.pen.font = "11px system-ui, sans-serif";
-    if (!this.requests.isEmpty) this.text("clients", 4, this.clientFaults.top + 7, gutter, "soft");
+    const { names, showsNames, thick } = this.requests;
+    if (showsNames) names.forEach((who, lane) => this.text(who, 4, this.requests.y({ lane }) + thick / 2, gutter, "ink"));
+    else if (!this.requests.isEmpty) this.text("clients", 4, this.clientFaults.top + 7, gutter, "soft");
     if (this.run.commits.length) this.text(this.run.words.Commit, 4, this.bottom + commitHeight / 2, gutter, "soft");
     if (!this.faults.isEmpty) this.text("faults", 4, 29, gutter, "soft");
     if (this.run.margins.all.length) this.text("tolerance", 4, this.margin + marginHeight / 2, gutter, "soft");
@@ -459,7 +476,7 @@ class Timeline {
   }
 
   drawRequests() {
-    const rights = [], eventful = [], { thick } = this.requests;
+    const rights = [], eventful = [], bars = [], { thick } = this.requests;
     this.hidden = 0;
     this.run.requests.during(this.scale.from, this.scale.to, request => {
       const [x, width] = this.box(request), y = this.requests.y(request);
@@ -474,15 +491,29 @@ class Timeline {
       this.pen.fillRect(x, y, Math.max(1, width - 1), thick);
       this.pen.strokeStyle = colour(outlines[look]);
       if (width > 3) this.pen.strokeRect(x + 0.5, y + 0.5, width - 2, thick - 1);
-      const client = request.who, action = `${client} ${this.run.actions[request.record.action]}`;
-      const words = [`${client} ${request.words}`, `${action} ${request.record.key ?? ""}`.trim(), action, client];
-      const ground = look === "unknown" && "halted"; // solid background over the hatching
-      if (thick > 11) this.text(words, x + 4, y + thick / 2 + 0.5, width - 8, "on-" + look, ground);
+      bars.push({ request, x, width, look });
       if (request.point !== undefined && width > 4) this.drawEffect(request, x + width, y + thick);
       this.drawn.push({ x, y, x2: x + width, y2: y + thick, request });
       if (request.attempts.isEventful) eventful.push(request);
     });
     new AttemptArrows(this).draw(eventful);
+    if (thick > 11) this.labelRequests(bars);
+  }
+
+  // labelRequests writes the operation and the result in each bar, or else after it. If neither has room, it abbreviates.
+  labelRequests(bars) {
+    const { run, requests: lanes } = this, nexts = []; // x of the next bar in each lane
+    for (const { request, x, width, look } of bars.reverse()) {
+      const { who, words, record, lane } = request, y = lanes.y(request) + lanes.thick / 2 + 0.5;
+      const result = " → " + run.resultOf(request), action = run.actions[record.action];
+      const brief = `${action} ${record.key ?? ""}`.trim();
+      const [full, ...shorter] = [words + result, brief + result, brief, action, ""]
+        .map(label => lanes.showsNames ? label : `${who} ${label}`);
+      const inside = [x + 4, y, width - 8, "on-" + look, look === "unknown" && "halted"];
+      const after = [x + width + 5, y, (nexts[lane] ?? Infinity) - x - width - 10, request.wrong ? "wrong" : "ink"];
+      if (!this.text(full, ...inside) && !this.text(full, ...after)) this.text(shorter, ...inside);
+      nexts[lane] = x;
+    }
   }
 
   // drawEffect draws a linearization point, which may follow the client's timeout.
