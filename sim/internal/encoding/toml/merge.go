@@ -62,7 +62,7 @@ func (e *editor) merge(path []string, change *Node) {
 	}
 }
 
-// find returns the last node that exists along a path, and the length of its own path.
+// find returns the last node that exists along a path, and its depth.
 func (e *editor) find(path []string) (n *Node, depth int) {
 	for n = e.root; depth < len(path) && n.Child(path[depth]) != nil; depth++ {
 		n = n.Child(path[depth])

@@ -76,7 +76,7 @@ class Links {
   }
 }
 
-// withClients adds each client that the partitions name to the groups that it can reach, or else to a group of its own.
+// withClients adds each client that the partitions name to the groups that it can reach, or else to a separate group.
 function withClients(groups, partitions) {
   const clients = [...new Set(partitions.flatMap(fault => fault.clients))];
   const reaches = (client, group) => group.some(server => partitions.every(fault =>
