@@ -41,6 +41,7 @@ type faultInjector struct {
 	stalls   stalls
 	backups  []*disk.Disk   // disk copies for revert_disk faults, by server
 	spared   []faultServers // the disks left intact because too many others were damaged
+	joining  []faultServers // the targets of membership changes that were still being added
 
 	shutdowns    []shutdown     // planned crashes that wait for a leadership transfer
 	stoppedEarly []faultServers // the targets that had restarted when their planned crash began
@@ -69,6 +70,7 @@ func (in *faultInjector) reset(env *environment, sink record.Sink, targets fault
 	in.Outsiders = in.cluster.outsiders
 	in.scheduled, in.changed, in.revision = 0, 0, 0
 	in.due, in.spared, in.shutdowns = in.due[:0], in.spared[:0], in.shutdowns[:0]
+	in.joining = in.joining[:0]
 	in.stoppedEarly = in.stoppedEarly[:0]
 	in.backups = zeroed(in.backups, len(in.cluster.servers))
 	in.nemesis.reset(&in.config, in.seed)
@@ -254,6 +256,7 @@ func (in *faultInjector) begin(i int, targets raft.ServerSet) {
 		r.Value, missed = fault.Names(0, clients...), false
 	}
 	r.Success = !missed
+	in.noteJoining(i, f.Node.Servers&^targets)
 	switch {
 	case spared != 0:
 		r.Text += fmt.Sprintf(frozen.FaultSpared, spared)

@@ -28,6 +28,9 @@ func (w *World) SkippedTargets(records []record.Record) (all []string) {
 		f := w.faults.Fault(index)
 		affected := r.Servers | serversOf(w.faults.stoppedEarly, index)
 		why := sparedReason(f, affected, serversOf(w.faults.spared, index), gone)
+		if ids := serversOf(w.faults.joining, index); ids != 0 && ids == f.Node.Servers&^affected {
+			why = fmt.Sprintf("skipped %v (its addition is unfinished)", ids)
+		}
 		if w.succession.guess != nil && f.Node.Kind == fault.Candidate {
 			why = fmt.Sprintf("affected no server (the implementation reports no roles, so no "+
 				"server is known to be a %v)", f.Node)
@@ -68,6 +71,20 @@ func serversOf(list []faultServers, i int) (servers raft.ServerSet) {
 		}
 	}
 	return servers
+}
+
+// noteJoining remembers which of the servers that the i-th fault skips are still being added, if
+// that fault changes the membership.
+func (in *faultInjector) noteJoining(i int, skipped raft.ServerSet) {
+	m, hasChanges := in.membership.(*membership)
+	if !hasChanges || !faultverb.Of(in.Fault(i).Do).Effect.ChangesMembership() {
+		return
+	}
+	for _, ch := range m.changes {
+		if skipped.Has(ch.joins) {
+			in.joining = append(in.joining, faultServers{i, raft.SetOf(ch.joins)})
+		}
+	}
 }
 
 // unrestored returns the servers whose disks were backed up but never restored.
