@@ -2,7 +2,7 @@ package kv
 
 import api "raftkv/kv/api"
 
-// Options holds the settings of a store. [raftkv/kv/api] defines and documents it.
+// Options holds the settings of a store. See [raftkv/kv/api.Options].
 type Options = api.Options
 
 // The limits of a command, in bytes.

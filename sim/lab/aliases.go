@@ -8,35 +8,74 @@ import (
 	"raftkv/sim/internal/render/inspect"
 )
 
-// The result of a run, and its parts.
-type (
-	Result       = lab.Result       // the verdict and the metrics of a run
-	Status       = lab.Status       // the overall verdict
-	Verdict      = lab.Verdict      // the status of one check
-	Expectation  = lab.Expectation  // an expectation of a scenario
-	Finding      = lab.Finding      // one of the failures of a run
-	Caveat       = lab.Caveat       // a limit of the verdict
-	Exemptions   = lab.Exemptions   // what the checks have left out
-	Hint         = lab.Hint         // a likely cause of a failure
-	Ops          = lab.Ops          // the number of requests with each outcome
-	RequestCount = lab.RequestCount // the requests of one kind
-	Struck       = lab.Struck       // the faults that were injected
-	Groups       = lab.Groups       // the other Raft groups on the servers
-	Guest        = lab.Guest        // an implementation other than raftkv/raft
-	Printout     = lab.Printout     // what black boxes printed at the end
-	Comparison   = lab.Comparison   // how a run differs from a saved one
-	OtherFailure = lab.OtherFailure // a failure other than the saved one
-)
+// A Result holds the verdict and the metrics of a run. See [raftkv/sim/internal/lab.Result].
+type Result = lab.Result
 
-// The types of the fields and methods of a [Lab].
-type (
-	Unread      = lab.Unread      // the parts of a result to skip
-	TimerChange = lab.TimerChange // a change of an election timer
-	Stop        = lab.Stop        // where to pause a run
-	Moment      = lab.Moment      // the state of a paused run
-	Walk        = lab.Walk        // a run that can be paused and resumed
-	Conviction  = lab.Conviction  // the first violation of a run
-)
+// A Status is the overall verdict of a run. See [raftkv/sim/internal/lab.Status].
+type Status = lab.Status
+
+// A Verdict is the status of one check. See [raftkv/sim/internal/lab.Verdict].
+type Verdict = lab.Verdict
+
+// An Expectation is an expectation of a scenario. See [raftkv/sim/internal/lab.Expectation].
+type Expectation = lab.Expectation
+
+// A Finding is one of the failures of a run. See [raftkv/sim/internal/lab.Finding].
+type Finding = lab.Finding
+
+// A Caveat is a limit of the verdict. See [raftkv/sim/internal/lab.Caveat].
+type Caveat = lab.Caveat
+
+// Exemptions counts what the checks have left out. See [raftkv/sim/internal/lab.Exemptions].
+type Exemptions = lab.Exemptions
+
+// A Hint is a likely cause of a failure. See [raftkv/sim/internal/lab.Hint].
+type Hint = lab.Hint
+
+// Ops counts the requests with each outcome. See [raftkv/sim/internal/lab.Ops].
+type Ops = lab.Ops
+
+// A RequestCount counts the requests of one kind. See [raftkv/sim/internal/lab.RequestCount].
+type RequestCount = lab.RequestCount
+
+// Struck counts the faults that were injected. See [raftkv/sim/internal/lab.Struck].
+type Struck = lab.Struck
+
+// Groups describes the other Raft groups on the servers. See [raftkv/sim/internal/lab.Groups].
+type Groups = lab.Groups
+
+// A Guest describes an implementation other than raftkv/raft. See [raftkv/sim/internal/lab.Guest].
+type Guest = lab.Guest
+
+// A Printout holds what black boxes printed at the end of a run. See
+// [raftkv/sim/internal/lab.Printout].
+type Printout = lab.Printout
+
+// A Comparison describes how a run differs from a saved one. See
+// [raftkv/sim/internal/lab.Comparison].
+type Comparison = lab.Comparison
+
+// An OtherFailure is a failure other than the saved one. See
+// [raftkv/sim/internal/lab.OtherFailure].
+type OtherFailure = lab.OtherFailure
+
+// Unread selects the parts of a result that a [Lab] skips. See [raftkv/sim/internal/lab.Unread].
+type Unread = lab.Unread
+
+// A TimerChange is a change of an election timer. See [raftkv/sim/internal/lab.TimerChange].
+type TimerChange = lab.TimerChange
+
+// A Stop specifies where to pause a run. See [raftkv/sim/internal/world.Stop].
+type Stop = lab.Stop
+
+// A Moment is the state of a paused run. See [raftkv/sim/internal/lab.Moment].
+type Moment = lab.Moment
+
+// A Walk is a run that can be paused and resumed. See [raftkv/sim/internal/lab.Walk].
+type Walk = lab.Walk
+
+// A Conviction reports the first violation of a run. See [raftkv/sim/internal/lab.Conviction].
+type Conviction = lab.Conviction
 
 // The statuses. A [Lab] produces only the first four; the sim command reports the others.
 const (
@@ -57,26 +96,31 @@ const (
 	FormatText    = lab.FormatText
 )
 
-// A Violation describes a failed check. Its field Check identifies the check, Event and At give
-// the event and the time at which it failed, and Message explains the failure.
+// A Violation describes a failed check. Its field Check identifies the check, Event and At give the
+// event and the time at which it failed, and Message explains the failure. See
+// [raftkv/sim/internal/analysis/check.Violation].
 type Violation = check.Violation
 
 // A Check identifies a property or an invariant. Its String method returns the name that scenarios
-// use, such as "election_safety".
+// use, such as "election_safety". See [raftkv/sim/internal/analysis/check.Check].
 type Check = check.Check
 
-// A LostWrite is an acknowledged write that was lost when a new cluster was forced.
+// A LostWrite is an acknowledged write that was lost when a new cluster was forced. See
+// [raftkv/sim/internal/analysis/check.LostWrite].
 type LostWrite = check.LostWrite
 
 // A Hash is the trace hash, which identifies a run. Its String method returns 16 hexadecimal
-// digits.
+// digits. See [raftkv/sim/internal/encoding/trace.Hash].
 type Hash = trace.Hash
 
-// Numbers holds the metrics of a run, such as its latency and downtime.
+// Numbers holds the metrics of a run, such as its latency and downtime. See
+// [raftkv/sim/internal/analysis/metrics.Numbers].
 type Numbers = metrics.Numbers
 
-// Latency holds the percentiles P50 and P99 of a set of latencies, and their maximum, Longest.
+// Latency holds the percentiles P50 and P99 of a set of latencies, and their maximum, Longest. See
+// [raftkv/sim/internal/analysis/metrics.Latency].
 type Latency = metrics.Latency
 
-// A State describes the servers, clients, and messages of a run at a [Moment].
+// A State describes the servers, clients, and messages of a run at a [Moment]. See
+// [raftkv/sim/internal/render/inspect.State].
 type State = inspect.State

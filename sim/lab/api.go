@@ -5,9 +5,9 @@
 // [Verify] checks that a run is deterministic. [Result.Explain] finds out what led to a failure,
 // and [Result.WriteVerdict] and [Result.JSON] format the result.
 //
-// Package [raftkv/sim/internal/lab] documents the fields and methods of the types, as in
+// Most types are aliases. Each links to its definition, which documents its fields and methods:
 //
-//	go doc raftkv/sim/internal/lab Result
+//	go doc raftkv/sim/internal/lab.Result
 package lab
 
 import (
@@ -31,6 +31,8 @@ var Source = lab.Source
 //	Blind            skips the check of a server's internal state, which makes runs 20% faster
 //	Unread           selects the parts of results that are not computed
 //	OnElectionTimer  is called whenever an election timer changes
+//
+// See [raftkv/sim/internal/lab.Lab] for their types and details.
 type Lab lab.Lab
 
 func (l *Lab) inner() *lab.Lab { return (*lab.Lab)(l) }

@@ -8,7 +8,8 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 )
 
-// A Setting is one key of a scenario file and its value.
+// A Setting is one key of a scenario file and its value. See
+// [raftkv/sim/internal/encoding/toml.Setting].
 type Setting = toml.Setting
 
 // Settings returns all settings of the scenario, including defaults, in the order in which they are

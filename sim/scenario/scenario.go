@@ -141,16 +141,19 @@ func (s *Scenario) Copy() *Scenario {
 // checked reports whether the named check is enabled.
 func (s *Scenario) checked(name string) bool { return !slices.Contains(s.ChecksOff, name) }
 
-// An Error lists the problems in a scenario file and its assignments, up to [MaxMistakes].
+// An Error lists the problems in a scenario file and its assignments, up to [MaxMistakes]. See
+// [raftkv/sim/internal/encoding/toml.Error].
 type Error = toml.Error
 
-// A Mistake is one problem in a scenario, with its position.
+// A Mistake is one problem in a scenario, with its position. See
+// [raftkv/sim/internal/encoding/toml.Mistake].
 type Mistake = toml.Mistake
 
 // MaxMistakes is the maximum number of problems that an [Error] lists.
 const MaxMistakes = toml.MaxErrors
 
-// An Assignment sets a key of a scenario from outside its file, as the -set flag does.
+// An Assignment sets a key of a scenario from outside its file, as the -set flag does. See
+// [raftkv/sim/internal/encoding/toml.Assignment].
 type Assignment = toml.Assignment
 
 // ParseAssignment parses an assignment such as network.loss=0.1. The argument flag names the

@@ -3,7 +3,7 @@ package multipaxos
 import raft "raftkv/raft/api"
 
 // A Ballot numbers an attempt to become leader. It combines a round with the ID of the proposer, so
-// no two servers use the same ballot. The zero value means no ballot.
+// no two servers use the same ballot. The zero value means no ballot. See [raftkv/raft/api.Term].
 type Ballot = raft.Term
 
 // ballotsPerRound is the difference between a server's ballots in consecutive rounds. It exceeds

@@ -28,12 +28,13 @@ package multipaxos
 
 import raft "raftkv/raft/api"
 
-// A Slot numbers an instance of Paxos, starting at 1. One value is chosen in each slot.
+// A Slot numbers an instance of Paxos, starting at 1. One value is chosen in each slot. See
+// [raftkv/raft/api.Index].
 type Slot = raft.Index
 
 // A Value is a command, no-op, or configuration that is proposed for a slot. Its Term is the ballot
 // in which it was first proposed, and does not change when a later leader proposes it again. The
-// slot and Term therefore identify a value.
+// slot and Term therefore identify a value. See [raftkv/raft/api.Entry].
 type Value = raft.Entry
 
 // A node is the Paxos state of one server, from a start to the next crash.
