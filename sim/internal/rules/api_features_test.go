@@ -15,6 +15,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,7 +28,14 @@ import (
 // internal and unexported types that those packages expose.
 func publicAPI(t *testing.T) []string {
 	w := newAPIWalker()
+	paths := map[string]string{}
 	for _, pkg := range publicPackages(t) {
+		prefix := listedPrefix(pkg.Name(), pkg.Path())
+		if other := paths[prefix]; other != "" {
+			t.Errorf("%s and %s are both listed as %s, so each hides removals from the other",
+				other, pkg.Path(), prefix)
+		}
+		paths[prefix] = pkg.Path()
 		w.walkPackage(pkg)
 	}
 	return slices.Sorted(maps.Keys(w.features))
@@ -143,6 +151,15 @@ func qualified(o types.Object) string {
 // listedNames maps the name of an internal package to the one under which the lists of releases have it.
 var listedNames = map[string]string{"frozen": "stored"}
 
+// listedPrefix returns the qualifier of a public package's own declarations. A package such as raft/api has the name
+// of its parent, so it is listed by its path.
+func listedPrefix(name, importPath string) string {
+	if path.Base(importPath) == name {
+		return name
+	}
+	return strings.TrimPrefix(importPath, module)
+}
+
 func (w *apiWalker) walkPackage(pkg *types.Package) {
 	w.add("%s: package %s", pkg.Name(), pkg.Path())
 	for _, name := range pkg.Scope().Names() {
@@ -150,16 +167,17 @@ func (w *apiWalker) walkPackage(pkg *types.Package) {
 		if !o.Exported() {
 			continue
 		}
+		listed := listedPrefix(pkg.Name(), pkg.Path()) + "." + name
 		switch typ := w.format(o.Type()); o := o.(type) {
 		case *types.Const:
-			w.add("%s: const %s", qualified(o), typ)
+			w.add("%s: const %s", listed, typ)
 		case *types.Var:
-			w.add("%s: var %s", qualified(o), typ)
+			w.add("%s: var %s", listed, typ)
 		case *types.Func:
-			w.add("%s: %s", qualified(o), typ)
+			w.add("%s: %s", listed, typ)
 		case *types.TypeName:
-			if o.IsAlias() {
-				w.add("%s: type = %s", qualified(o), typ)
+			if o.IsAlias() || listed != qualified(o) {
+				w.add("%s: type = %s", listed, typ)
 			}
 		}
 	}

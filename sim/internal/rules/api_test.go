@@ -68,8 +68,8 @@ type publicNames map[string]bool
 func publicNamesOf(api []string) publicNames {
 	names, packages := publicNames{}, map[string]bool{}
 	for _, feature := range api {
-		if pkg, _, ok := strings.Cut(feature, ": package "); ok {
-			packages[pkg] = true
+		if name, path, ok := strings.Cut(feature, ": package "); ok {
+			packages[listedPrefix(name, path)] = true
 		}
 	}
 	for _, feature := range api {
@@ -84,7 +84,7 @@ func publicNamesOf(api []string) publicNames {
 	return names
 }
 
-var qualifiedName = regexp.MustCompile(`\w+\.\w+`)
+var qualifiedName = regexp.MustCompile(`[\w/]+\.\w+`)
 
 // leakedBy returns a type that a new feature exposes although programs cannot name it, or "". The fields and
 // methods of such a type may use others like it.
@@ -107,6 +107,8 @@ func (names publicNames) leakedBy(feature string) string {
 func TestHiddenTypesAreDetected(t *testing.T) {
 	leaks := map[string]string{
 		"lab: package raftkv/sim/lab":                     "",
+		"kv: package raftkv/kv/api":                       "",
+		"kv/api.Of: func(world.Config)":                   "world.Config",
 		"lab.Result: type struct":                         "",
 		"lab.result: type struct":                         "lab.result",
 		"world.Config: type struct":                       "world.Config",
@@ -149,7 +151,7 @@ func TestAPIListDetectsBreaks(t *testing.T) {
 		func (hidden) Len() int { return 0 }
 		func Run(seeds ...int) (r Result) { return }
 		type Key struct { id int }`
-	before := featuresOf(t, source)
+	before := featuresOf(t, "p", source)
 	for _, edit := range []struct {
 		old, new string
 		breaks   bool
@@ -164,7 +166,7 @@ func TestAPIListDetectsBreaks(t *testing.T) {
 		{"seeds", "all", false},
 		{"n int", "n, More int", false},
 	} {
-		after := featuresOf(t, strings.Replace(source, edit.old, edit.new, 1))
+		after := featuresOf(t, "p", strings.Replace(source, edit.old, edit.new, 1))
 		breaks := slices.ContainsFunc(before, func(f string) bool { return !slices.Contains(after, f) })
 		if breaks != edit.breaks {
 			t.Errorf("replacing %q with %q: breaks = %v, want %v", edit.old, edit.new, breaks, edit.breaks)
@@ -172,14 +174,25 @@ func TestAPIListDetectsBreaks(t *testing.T) {
 	}
 }
 
-func featuresOf(t *testing.T, source string) []string {
+// TestPackagesOfOneNameAreListedApart checks that no declaration of p/api can stand in for one of p.
+func TestPackagesOfOneNameAreListedApart(t *testing.T) {
+	const source = "package p; const C = 1; var V int; func F() {}; type A = int"
+	inner := featuresOf(t, "p/api", source)
+	for _, feature := range featuresOf(t, "p", source) {
+		if slices.Contains(inner, feature) {
+			t.Errorf("both packages have the feature %s", feature)
+		}
+	}
+}
+
+func featuresOf(t *testing.T, dir, source string) []string {
 	t.Helper()
 	fset := token.NewFileSet()
 	f, err := parser.ParseFile(fset, "p.go", source, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	pkg, err := new(types.Config).Check(module+"p", fset, []*ast.File{f}, nil)
+	pkg, err := new(types.Config).Check(module+dir, fset, []*ast.File{f}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
