@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/multipaxos"
 	inner "raftkv/sim/internal/lab"
+	released "raftkv/sim/internal/lab/world"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
+	"raftkv/sim/internal/world"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -40,6 +43,48 @@ func TestHaltReturnsTheSimulatorsState(t *testing.T) {
 		if halted, _, err := new(lab.Lab).Halt(s, seed, 0); halted != nil || err == nil {
 			t.Errorf("%s: halting at event 0 returns %v, %v", protocol, halted, err)
 		}
+	}
+}
+
+// TestHaltCopiesEveryField sets one field at a time, because a real run leaves many of them zero.
+func TestHaltCopiesEveryField(t *testing.T) {
+	for field := range reflect.TypeFor[released.Halted]().Fields() {
+		var want world.Halted
+		setNonzero(t, reflect.ValueOf(&want).Elem().FieldByName(field.Name))
+		compareFields(t, *released.Convert(&want), want, "Servers")
+	}
+	for field := range reflect.TypeFor[released.HaltedServer]().Fields() {
+		var want world.HaltedServer
+		switch field.Name {
+		case "Node":
+			continue // see TestHaltReturnsTheSimulatorsState
+		case "Copy":
+			want.Copy = struct{ guest.Guest }{}
+		default:
+			setNonzero(t, reflect.ValueOf(&want).Elem().FieldByName(field.Name))
+		}
+		got := released.Convert(&world.Halted{Servers: []world.HaltedServer{want}})
+		compareFields(t, got.Servers[0], want, "Node")
+	}
+}
+
+func setNonzero(t *testing.T, v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Bool:
+		v.SetBool(true)
+	case reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+	case reflect.Map:
+		v.Set(reflect.MakeMap(v.Type()))
+	case reflect.Array:
+		setNonzero(t, v.Index(0))
+	case reflect.Struct:
+		setNonzero(t, v.Field(0))
+	default:
+		if !v.CanInt() && !v.CanUint() {
+			t.Fatalf("add a case for %v", v.Type())
+		}
+		v.Set(reflect.ValueOf(1).Convert(v.Type()))
 	}
 }
 
