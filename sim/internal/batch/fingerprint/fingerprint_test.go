@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"runtime/debug"
@@ -15,6 +18,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"raftkv/kv"
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/system/gobuild"
@@ -91,6 +95,44 @@ func TestOnlyListedPackagesCount(t *testing.T) {
 			t.Errorf("%s is hashed: %v, want %v", name, got, want)
 		}
 	}
+}
+
+// TestPackagesBelowRaftAndKV adds a package to a copy of each directory. Either the package must be embedded, or its
+// absence must be noticed, so that the executable is hashed.
+func TestPackagesBelowRaftAndKV(t *testing.T) {
+	if !hashPublic(io.Discard) {
+		t.Error("a package below raft or kv is not embedded: add it to go:embed in source.go there")
+	}
+	for dir, source := range map[string]fs.FS{"raft": raft.Source, "kv": kv.Source} {
+		for added, want := range map[string]bool{"tracker": true, "api/quorum": false, "a/b/c/d": false} {
+			files := read(t, source)
+			files["user.go"] = &fstest.MapFile{
+				Data: fmt.Appendf(nil, "package %s; import _ %q", dir, path.Join(module, dir, added)),
+			}
+			files[added+"/request.go"] = &fstest.MapFile{Data: []byte("package p")}
+			if got := isSelfContained(dir, embedded(t, files)); got != want {
+				t.Errorf("with %s/%s, the embedded source is complete: %t, want %t", dir, added, got, want)
+			}
+		}
+	}
+}
+
+// embedded returns the files that the package at the root of files embeds.
+func embedded(t *testing.T, files fstest.MapFS) fstest.MapFS {
+	list := exec.Command("go", "list", "-e", "-f", `{{join .EmbedFiles " "}}`, "source.go")
+	list.Dir = t.TempDir()
+	if err := os.CopyFS(list.Dir, files); err != nil {
+		t.Fatal(err)
+	}
+	out, err := list.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	kept := fstest.MapFS{}
+	for name := range strings.FieldsSeq(string(out)) {
+		kept[name] = files[name]
+	}
+	return kept
 }
 
 func TestTheRuntimeOfModulesCounts(t *testing.T) {
