@@ -272,7 +272,9 @@ func (r *replayer) saveSimilar(sh *shell, s *scenario.Scenario, result *lab.Resu
 	if result.Stuck == "" {
 		drawn := new(lab.Lab).Drawn(s, result.Seed)
 		path = results.FreeDir(path, drawn, result)
-		_, err = results.Write(path, drawn, result, 0)
+		if _, err = results.Write(path, drawn, result, 0); err == nil {
+			sh.warnOfPartialTrace(path, result)
+		}
 	} else if err = os.MkdirAll("results", 0o777); err == nil { // a run that hangs has no trace
 		file := results.Located(result.Record(s), s, "results")
 		path = results.FreeFile(path, file)

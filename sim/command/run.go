@@ -183,6 +183,7 @@ func (o *runOptions) saveResults(
 		sh.tell("sim: %v", err)
 		return nil
 	}
+	sh.warnOfPartialTrace(dir, result)
 	if again.Hash != result.Hash {
 		sh.tell("sim: nondeterministic: a second run with the same seed has trace hash %v",
 			again.Hash)
@@ -224,4 +225,14 @@ func exitCode(status lab.Status) int {
 		return exitNondeterministic
 	}
 	return exitInternal
+}
+
+// warnOfPartialTrace prints a warning if the run that was saved in dir is too long for its trace.
+func (sh *shell) warnOfPartialTrace(dir string, r *lab.Result) {
+	if r.Records > results.TraceRecords {
+		sh.tell("sim: %s is incomplete: it has the first and last %d of %d records; to write "+
+			"all of them, run %s -scenario %s -q -jsonl-trace FILE",
+			text.ShellQuote(filepath.Join(dir, results.TraceFile)), results.TraceRecords/2,
+			r.Records, sh.name(), text.ShellQuote(filepath.Join(dir, results.ScenarioFile)))
+	}
 }

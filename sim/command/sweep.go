@@ -310,6 +310,7 @@ func (o *sweepReportOptions) saveFailures(sh *shell, report *sweep.Report, line 
 			sh.tell("sim: cannot save the run: %v", err)
 			return true
 		}
+		sh.warnOfPartialTrace(dir, g.Rerun)
 		if kept++; kept == 1 {
 			results.LinkLatest(dir)
 		}
