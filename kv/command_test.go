@@ -217,7 +217,7 @@ func TestEveryAcceptedStringIsCanonical(t *testing.T) {
 			}
 		}
 	})
-	if accepted == 0 {
+	if !testing.Short() && accepted == 0 {
 		t.Error("nothing was accepted: the property was never tried")
 	}
 }

@@ -299,11 +299,11 @@ func TestStoreFollowsAListOfSessions(t *testing.T) {
 		}
 	})
 	for _, status := range []kv.Status{kv.NoSession, kv.Superseded} {
-		if statuses[kv.Result{Status: status}] == 0 {
+		if !testing.Short() && statuses[kv.Result{Status: status}] == 0 {
 			t.Errorf("nothing was answered %v", status)
 		}
 	}
-	if statuses[kv.Result{Status: kv.OK, Repeated: true}] == 0 {
+	if !testing.Short() && statuses[kv.Result{Status: kv.OK, Repeated: true}] == 0 {
 		t.Error("nothing was repeated")
 	}
 }

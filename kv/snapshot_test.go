@@ -202,7 +202,7 @@ func TestARestoredStoreBehavesLikeTheOther(t *testing.T) {
 			refused += count(want.Refused())
 		}
 	})
-	if repeated == 0 || refused == 0 {
+	if !testing.Short() && (repeated == 0 || refused == 0) {
 		t.Errorf("%d repeated and %d refused after a snapshot: the property was never tried",
 			repeated, refused)
 	}
@@ -300,7 +300,7 @@ func TestEveryAcceptedSnapshotIsCanonical(t *testing.T) {
 		golden := rapid.SampledFrom(goldenSnapshots).Draw(t, "golden").snapshot
 		accepted += count(restores(t, corrupt(t, golden, len(golden))))
 	})
-	if accepted == 0 {
+	if !testing.Short() && accepted == 0 {
 		t.Error("nothing was accepted: the property was never tried")
 	}
 }

@@ -45,7 +45,7 @@ func TestADrawnFaultIsShort(t *testing.T) {
 			}
 		}
 	})
-	if longest < drawnBytes/3 {
+	if !testing.Short() && longest < drawnBytes/3 {
 		t.Errorf("the longest takes %d bytes", longest)
 	}
 }

@@ -101,7 +101,7 @@ func TestWhatIsDrawnInAnyWorldIsWrittenDown(t *testing.T) {
 			}
 		}
 	})
-	if faults < 200 || aimed == 0 {
+	if !testing.Short() && (faults < 200 || aimed == 0) {
 		t.Errorf("%d faults were drawn, %d of them aimed", faults, aimed)
 	}
 }

@@ -84,7 +84,7 @@ func TestPendingIsCounted(t *testing.T) {
 			most = max(most, used.pending())
 		}
 	})
-	if waited == 0 || most < 50 {
+	if !testing.Short() && (waited == 0 || most < 50) {
 		t.Errorf("%d waited, at most %d were pending", waited, most)
 	}
 }

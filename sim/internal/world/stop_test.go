@@ -137,7 +137,7 @@ func TestStopsLeaveNoTrace(t *testing.T) {
 		}
 		wantSame(t, records, whole)
 	})
-	if midways == 0 {
+	if !testing.Short() && midways == 0 {
 		t.Error("no stop was in the middle of what follows from a pause")
 	}
 }

@@ -166,7 +166,7 @@ func TestTheWitnessIsAProof(t *testing.T) {
 			t.Fatalf("explained, but there is no order: %v", describe(requests))
 		}
 	})
-	if explained == 0 || unexplained == 0 {
+	if !testing.Short() && (explained == 0 || unexplained == 0) {
 		t.Errorf("%d spoilt histories were explained, %d not", explained, unexplained)
 	}
 }

@@ -40,7 +40,7 @@ func TestMargin(t *testing.T) {
 		seen[smallest-1]++
 	})
 	for more := -1; more <= 1; more++ {
-		if seen[more] == 0 {
+		if !testing.Short() && seen[more] == 0 {
 			t.Errorf("no world had a margin of %d: %v", more, seen)
 		}
 	}

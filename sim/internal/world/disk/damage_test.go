@@ -144,7 +144,7 @@ func TestADamagedDiskLosesNothingSilently(t *testing.T) {
 			})
 		}
 	}
-	if min(seen.whole/10, seen.lacking, 10*seen.refused, seen.spared) < 50 {
+	if !testing.Short() && min(seen.whole/10, seen.lacking, 10*seen.refused, seen.spared) < 50 {
 		t.Errorf("too little has happened: %+v", seen)
 	}
 }

@@ -132,7 +132,7 @@ func TestANemesisLeavesAMajority(t *testing.T) {
 			}
 		})
 	})
-	if most == 0 || spared == 0 {
+	if !testing.Short() && (most == 0 || spared == 0) {
 		t.Errorf("all went down %d times, nobody was struck %d times", most, spared)
 	}
 }

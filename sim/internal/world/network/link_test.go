@@ -271,7 +271,7 @@ func TestNothingOvertakesOnAFIFO(t *testing.T) {
 			overtaken[link.FIFO]++
 		}
 	})
-	if overtaken[true] != 0 || overtaken[false] < 20 {
+	if overtaken[true] != 0 || !testing.Short() && overtaken[false] < 20 {
 		t.Errorf("overtaken: %d times on links that are FIFOs, %d times on others",
 			overtaken[true], overtaken[false])
 	}

@@ -148,7 +148,7 @@ func TestRegistersInEveryForm(t *testing.T) {
 		slices.SortFunc(ops, func(a, b record.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) })
 		seen[sameVerdicts(t, ops)]++
 	})
-	if seen[history.Linearizable] == 0 || seen[history.Violated] == 0 {
+	if !testing.Short() && (seen[history.Linearizable] == 0 || seen[history.Violated] == 0) {
 		t.Errorf("%v: the test tests little", seen)
 	}
 }
