@@ -30,7 +30,7 @@ func failingRun(t *testing.T, dir, command string) []string {
 	arguments = strings.NewReplacer("-run ", "-test.run ", " -v", " -test.v", "'", "", `"`, "").Replace(arguments)
 	cmd := exec.CommandContext(t.Context(), binary, strings.Fields(arguments)...)
 	cmd.Dir = dir
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_") })
+	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_") })
 	cmd.Env = append(cmd.Env, childVariable+"=1")
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 1 {

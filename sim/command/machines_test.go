@@ -54,7 +54,8 @@ func (s site) run(variables []string, words ...string) (stdout string, code int)
 	s.Helper()
 	var out, diagnostics bytes.Buffer
 	command := exec.Command(words[0], words[1:]...)
-	command.Dir, command.Env = s.dir, append(os.Environ(), variables...)
+	command.Dir = s.dir
+	command.Env = append(command.Environ(), variables...)
 	command.Stdout, command.Stderr = &out, &diagnostics
 	if err := command.Run(); command.ProcessState == nil {
 		s.Fatal(err)

@@ -2,7 +2,6 @@ package command
 
 import (
 	"errors"
-	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -31,9 +30,9 @@ func checkGoTestSession(t *testing.T, top, block string) string {
 	match := goTestSession.FindStringSubmatch(block)
 	command, want := match[0], strings.TrimPrefix(block, match[0])
 	cmd := exec.CommandContext(t.Context(), "go", strings.Fields(match[2])...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_") })
-	cmd.Env = append(cmd.Env, strings.Fields(match[1])...)
 	cmd.Dir = top
+	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_") })
+	cmd.Env = append(cmd.Env, strings.Fields(match[1])...)
 	out, err := cmd.CombinedOutput()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		t.Fatal(err)

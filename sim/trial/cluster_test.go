@@ -338,7 +338,8 @@ func runUserCluster(t *testing.T, dir, name string) (output string, files []stri
 	t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run=^TestUserCluster$", "-rapid.seed=1", "-rapid.nofailfile",
 		"-rapid.checks=100", "-rapid.shrinktime=5m")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), clusterVariable+"="+name)
+	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), clusterVariable+"="+name)
 	text, err := cmd.CombinedOutput()
 	if err == nil {
 		t.Fatalf("the test passes:\n%s", text)
@@ -391,7 +392,8 @@ func TestClusterReportsAndSavesAFailure(t *testing.T) {
 
 func TestClusterNamesItsFailFile(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.run=^TestUserCluster$", "-rapid.seed=1", "-rapid.nofailfile=false")
-	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), clusterVariable+"=shrunk assertion")
+	cmd.Dir = t.TempDir()
+	cmd.Env = append(cmd.Environ(), clusterVariable+"=shrunk assertion")
 	output, _ := cmd.CombinedOutput()
 	command := regexp.MustCompile(`(?m)^ +go test -run \S+ -rapid\.failfile=("[^"]+")$`).FindSubmatch(output)
 	if command == nil {
@@ -406,7 +408,8 @@ func TestClusterNamesItsFailFile(t *testing.T) {
 func TestClusterLogsWhatWasNotChecked(t *testing.T) {
 	for name, runs := range map[string]string{"unchecked": "1 of 1 run", "unchecked property": "3 of 3 runs"} {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestUserCluster$", "-test.v", "-rapid.checks=3")
-		cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), clusterVariable+"="+name)
+		cmd.Dir = t.TempDir()
+		cmd.Env = append(cmd.Environ(), clusterVariable+"="+name)
 		output, err := cmd.CombinedOutput()
 		for _, entry := range []string{"skipped", "exempt"} {
 			if err != nil || !regexp.MustCompile(`(?m)^ +`+entry+` .*`+runs).Match(output) {

@@ -78,7 +78,8 @@ func TestUserProperty(t *testing.T) {
 func runUserProperty(t *testing.T, dir, mode string, flags ...string) (output string, files []string) {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], append(flags, "-test.run=^TestUserProperty$", "-rapid.seed=1")...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), propertyVariable+"="+mode)
+	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), propertyVariable+"="+mode)
 	text, err := cmd.CombinedOutput()
 	if err == nil {
 		t.Fatalf("the property passes:\n%s", text)

@@ -119,7 +119,8 @@ func runUser(t *testing.T, dir, name string, passes bool, flags ...string) (outp
 	t.Helper()
 	cmd := exec.Command(os.Args[0], append([]string{"-test.run=^TestUserCluster$", "-rapid.seed=1", "-test.v",
 		"-rapid.checks=10", "-rapid.nofailfile=false"}, flags...)...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), clusterVariable+"="+name)
+	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), clusterVariable+"="+name)
 	text, err := cmd.CombinedOutput()
 	if passes != (err == nil) {
 		t.Fatalf("%s: got %v, want a pass to be %v:\n%s", name, err, passes, text)

@@ -106,7 +106,7 @@ func runUserTest(t *testing.T, dir, args string, environment ...string) (output 
 	t.Helper()
 	test := exec.Command(os.Args[0], "-test.v", "-test.run=^TestOfSomebody$")
 	test.Dir = dir
-	test.Env = append(append(os.Environ(), argsVariable+"="+args), environment...)
+	test.Env = append(append(test.Environ(), argsVariable+"="+args), environment...)
 	text, err := test.CombinedOutput()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)

@@ -75,7 +75,7 @@ func TestTheSmallestWorldThatFailsIsLeft(t *testing.T) {
 	}
 	test := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	test.Dir = t.TempDir()
-	test.Env = append(os.Environ(), child+"=1")
+	test.Env = append(test.Environ(), child+"=1")
 	output, err := test.CombinedOutput()
 	line := regexp.MustCompile(`(?m)^ *go run raftkv/sim -scenario (\S+) -seed (\d+)$`).FindSubmatch(output)
 	if err == nil || line == nil {

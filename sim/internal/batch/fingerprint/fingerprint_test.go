@@ -226,7 +226,8 @@ func TestNameOfAProgram(t *testing.T) {
 	name := func(env string, flags ...string) string {
 		program := filepath.Join(dir, "sim")
 		build := exec.Command("go", slices.Concat(noRevision, []string{"-o", program}, flags, []string{"./sim"})...)
-		build.Dir, build.Env = root, append(os.Environ(), strings.Fields(env)...)
+		build.Dir = root
+		build.Env = append(build.Environ(), strings.Fields(env)...)
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
