@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // TestASearchIsKeptNowAndThen checks that a checkpoint is saved only when it is due, and that a
@@ -56,6 +58,7 @@ func (c *dirRemover) Write(text []byte) (int, error) {
 // TestASearchThatCannotBeKept checks that a failure to save the checkpoint is reported in a message
 // and in the exit code.
 func TestASearchThatCannotBeKept(t *testing.T) {
+	deeptest.OnlyUnix(t, "the text of ENOENT")
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("gone", 0o777); err != nil {
 		t.Fatal(err)

@@ -353,6 +353,7 @@ fault = [{do = "replace_node", at = "2s", node = "n3"}]`, protocol))
 
 // TestNativeServerOnExportedDisks checks that native quorumkv confirms a lost write.
 func TestNativeServerOnExportedDisks(t *testing.T) {
+	deeptest.OnlyUnix(t, "shell scripts")
 	deeptest.Only(t, "compiles the server twice")
 	source, _ := filepath.Abs("../guest/quorumkv")
 	t.Chdir(t.TempDir())

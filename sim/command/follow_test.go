@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // A followResult records the output of a run with -follow, split into parts at each wait, and the
@@ -122,6 +124,7 @@ func TestFollowCutsIdleStretches(t *testing.T) {
 // TestFollowIsInterrupted checks that a signal stops the timeline immediately and determines the
 // exit code.
 func TestFollowIsInterrupted(t *testing.T) {
+	deeptest.OnlyUnix(t, "signals")
 	self, err := os.FindProcess(os.Getpid())
 	if err != nil {
 		t.Fatal(err)

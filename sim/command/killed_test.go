@@ -49,6 +49,7 @@ var writingCommands = map[string][]string{
 // leftover temporary files. A command that is interrupted rather than killed must remove its own
 // temporary files.
 func TestKilled(t *testing.T) {
+	deeptest.OnlyUnix(t, "signals")
 	if testing.Short() {
 		t.Skip("it starts processes")
 	}

@@ -40,6 +40,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) site {
+	deeptest.OnlyUnix(t, "shell scripts")
 	dir := t.TempDir()
 	scenario := "duration = \"120ms\"\nsettle = \"off\"\n"
 	if err := os.WriteFile(filepath.Join(dir, "short.toml"), []byte(scenario), 0o644); err != nil {

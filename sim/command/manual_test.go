@@ -292,6 +292,7 @@ func session(t *testing.T, command string) (lines []string, code int) {
 // files. It returns a function that changes back.
 func enterScratchDir(t *testing.T) (leave func()) {
 	t.Helper()
+	deeptest.OnlyUnix(t, "symbolic links")
 	top, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)

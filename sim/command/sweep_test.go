@@ -337,6 +337,7 @@ func runAndSignal(t *testing.T, args []string, file string, lines int, with os.S
 	code int, stdout, stderr string,
 ) {
 	t.Helper()
+	deeptest.OnlyUnix(t, "signals")
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -329,6 +329,7 @@ func TestTheLinesWorkInAnotherModule(t *testing.T) {
 // TestNestedModule follows the manual's steps for a server's repository. The server's bug needs the
 // loop variables of Go 1.21, so it would vanish if the test changed the server's module.
 func TestNestedModule(t *testing.T) {
+	deeptest.OnlyUnix(t, "symbolic links")
 	deeptest.Only(t, "it compiles a server")
 	if testing.Short() {
 		t.Skip("it compiles a server")

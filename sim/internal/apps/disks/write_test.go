@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/testutil/deeptest"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/world/server"
 )
@@ -86,6 +87,7 @@ func TestDataAfterHole(t *testing.T) {
 }
 
 func TestScriptQuotes(t *testing.T) {
+	deeptest.OnlyUnix(t, "shell scripts")
 	dir := filepath.Join(t.TempDir(), "a b")
 	words := []string{"", "it's", "$(echo x) *", "two\nlines"}
 	e := exportOf(server.Image{

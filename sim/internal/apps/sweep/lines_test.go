@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/sim/internal/batch/campaign"
@@ -45,6 +46,7 @@ func TestLongScenarios(t *testing.T) {
 // TestFilesThatCannotBeWritten checks that if the results file is read-only, the sweep still
 // reports the runs in that file. It must also record the write error.
 func TestFilesThatCannotBeWritten(t *testing.T) {
+	deeptest.OnlyUnix(t, "read-only directories")
 	if os.Geteuid() == 0 {
 		t.Skip("root may write everything")
 	}

@@ -5,6 +5,7 @@ package deeptest
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
 	"testing"
 )
@@ -27,6 +28,15 @@ func Only(t testing.TB, reason string) {
 	if !Deep {
 		t.Helper()
 		t.Skip(reason)
+	}
+}
+
+// OnlyUnix skips the test on other systems than Unix. The feature is what the test needs.
+func OnlyUnix(t testing.TB, feature string) {
+	switch runtime.GOOS {
+	case "js", "plan9", "wasip1", "windows":
+		t.Helper()
+		t.Skip("needs Unix for " + feature)
 	}
 }
 

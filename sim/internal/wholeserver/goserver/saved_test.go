@@ -72,6 +72,7 @@ func TestSavedRun(t *testing.T) {
 
 // TestSavedDescription checks the mode of the copy, and which copies may be replaced.
 func TestSavedDescription(t *testing.T) {
+	deeptest.OnlyUnix(t, "file permissions")
 	t.Parallel()
 	description, dir := describe(t, "", ""), t.TempDir()
 	if err := os.Chmod(description, 0o600); err != nil {

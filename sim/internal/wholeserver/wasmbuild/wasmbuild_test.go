@@ -36,7 +36,10 @@ func offline(t *testing.T) {
 		}
 		t.Setenv(name, value)
 	}
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	for _, name := range []string{"XDG_CACHE_HOME", "HOME", "LocalAppData"} {
+		t.Setenv(name, t.TempDir())
+	}
+	t.Setenv("XDG_CONFIG_HOME", os.DevNull) // the go command writes telemetry there in the background
 	t.Setenv("GOPROXY", "off")
 	t.Setenv("GONOSUMDB", "*")
 }
