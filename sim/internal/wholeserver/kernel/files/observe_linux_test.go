@@ -42,12 +42,18 @@ func TestLinux(t *testing.T) {
 			} else if err != nil {
 				t.Fatal(err)
 			}
+			limits := 0
 			for i, s := range states {
 				lines[i] += " | " + s.String()
-				if !isExplained(t, sequences[i], system.isStrict, s) {
+				switch why := explain(sequences[i], system.isStrict, s); why {
+				case unexplained:
 					t.Errorf("%s: the model cannot leave %v", sequences[i], s)
+				case lostSyncs, lostRenames:
+					limits++
+					t.Logf("%s leaves %v: %s", sequences[i], s, why)
 				}
 			}
+			t.Logf("known limits of the model: %d of %d states of %s", limits, len(states), system.name)
 		})
 	}
 	if golden.Rebaseline() && isComplete {

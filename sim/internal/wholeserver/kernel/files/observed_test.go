@@ -34,7 +34,7 @@ func TestObservedStatesArePossible(t *testing.T) {
 		}
 		fields := strings.Split(strings.TrimSpace(line), " | ")
 		for i, fs := range fileSystems {
-			if !isExplained(t, fields[0], fs.isStrict, parseState(fields[1+i])) {
+			if explain(fields[0], fs.isStrict, parseState(fields[1+i])) == unexplained {
 				t.Errorf("%s: %s: the model cannot leave %s", fs.name, fields[0], fields[1+i])
 			}
 		}
@@ -122,20 +122,73 @@ func TestSizeNeedsItsData(t *testing.T) {
 // trialsMax is the number of power losses after which the search gives up on one fate of the journal.
 const trialsMax = 20_000
 
-// isExplained is like isPossible, but also accepts a state that breaks the promise of fsync, and so is
-// not in the model: if a removed file is synced and then returns, btrfs may forget its earlier syncs.
-func isExplained(t *testing.T, sequence string, isStrict bool, s state) bool {
+// An explanation says why a file system can leave a state.
+type explanation string
+
+// The last two explanations are the states of btrfs that sim/docs/reference/machine.md lists as limits.
+const (
+	unexplained explanation = ""
+	inModel     explanation = "the model can leave it"
+	lostSyncs   explanation = "a removed file returns without its synced data"
+	lostRenames explanation = "a reused name survives the renames that freed it"
+)
+
+// explain is like isPossible, but with strict directories it also recognizes the limits of the model. For each
+// limit, it removes one guarantee from the calls. The model must then leave exactly the state.
+func explain(sequence string, isStrict bool, s state) explanation {
 	calls := parseSequence(sequence)
 	for _, trials := range []uint64{trialsMax / 40, trialsMax} { // a search that fails is slow
-		if isPossible(calls, isStrict, s, trials) {
-			return true
-		}
-		if isStrict && isPossible(withoutSyncsOfRemovedFiles(calls), true, s, trials) {
-			t.Logf("%s: btrfs may have lost synced data, and leaves %v", sequence, s)
-			return true
+		if e := explainWithin(calls, isStrict, s, trials); e != unexplained {
+			return e
 		}
 	}
-	return false
+	return unexplained
+}
+
+func explainWithin(calls []call, isStrict bool, s state, trials uint64) explanation {
+	leavesState := func(calls []call) bool { return isPossible(calls, isStrict, s, trials) }
+	switch {
+	case leavesState(calls):
+		return inModel
+	case isStrict && leavesState(withoutSyncsOfRemovedFiles(calls)):
+		return lostSyncs
+	case isStrict && slices.ContainsFunc(withoutReuseOfNames(calls, s), leavesState):
+		return lostRenames
+	}
+	return unexplained
+}
+
+// withoutReuseOfNames returns a variant of the calls for each name in s that one rename assigns, another frees, and a
+// later call reuses, if s lacks both renames. In the variant, they use a name of their own, so the reuse depends only
+// on the removal of any file that the first rename has replaced.
+func withoutReuseOfNames(calls []call, s state) (variants [][]call) {
+	assigned := map[string]int{} // the index of the last call that gave each name to a file
+	for i, c := range calls {
+		if c.verb == "rename" && c.first == c.second {
+			continue
+		}
+		name := c.first
+		first, isAssigned := assigned[name]
+		assigned[c.newName()] = i
+		if c.verb != "rename" || !isAssigned || calls[first].verb != "rename" {
+			continue
+		}
+		_, isKept := s[name]
+		isReused := slices.ContainsFunc(calls[i+1:], func(later call) bool { return later.newName() == name })
+		if isKept && isReused && s.lacksMove(calls[first].first, c.second) {
+			variant := slices.Clone(calls)
+			variant[first].second, variant[i].first = name+"~", name+"~"
+			variants = append(variants, slices.Insert(variant, first, call{verb: "unlink", first: name}))
+		}
+	}
+	return variants
+}
+
+// lacksMove reports whether a file that was moved has only its old path.
+func (s state) lacksMove(from, to string) bool {
+	content, isAtOld := s[from]
+	other, isAtNew := s[to]
+	return isAtOld && (from == to || !isAtNew || other != content)
 }
 
 // withoutSyncsOfRemovedFiles omits all syncs of each file that the calls sync after its removal.
@@ -218,7 +271,39 @@ func losePower(calls []call, isStrict bool, journalSeed, fileSeed uint64) (_ sta
 func TestRareStateIsFound(t *testing.T) {
 	const sequence = "rename w d/e, truncate w 0, rename d/e a, fallocate w 4096, rename a d/c, " +
 		"rename d/c e, rename e d/c, unlink b"
-	if !isExplained(t, sequence, true, firstState) {
+	if explain(sequence, true, firstState) != inModel {
 		t.Errorf("%s: the model cannot leave %v", sequence, firstState)
+	}
+}
+
+// TestLimitsAreRecognized checks that the two known states of btrfs are recognized, and that similar ones are not.
+func TestLimitsAreRecognized(t *testing.T) {
+	const reuse = "rename b e, rename e n, create e f, fsync f"
+	for _, test := range []struct {
+		sequence, state string
+		want            explanation
+	}{
+		{reuse, "e=", lostRenames},
+		{"rename b e, rename e d/c, create d/e f, create e g, fsync f, fsync g", "d/e= e=", lostRenames},
+		{"rename w a, rename a d/e, create a f, fdatasync f", "a=", lostRenames},
+		{"rename w a, rename a d/e, create a f, fdatasync f", "-w a=", unexplained},
+		{reuse, "-b e= n=b4096", inModel},
+		{reuse, "-b e=", unexplained},
+		{reuse, "e= n=b4096", unexplained},
+		{reuse, "b=b400 e=", unexplained},
+		{reuse, "-a e=", unexplained},
+		{reuse + ", fsync .", "e=", unexplained},
+		{reuse + ", write f 0 O_SYNC", "e=", unexplained},
+		{"rename b e, create b f, fsync f", "b=", unexplained},
+		{"write a 0, fsync a, unlink a, fsync a", "same", lostSyncs},
+		{"write a 0, fsync a, unlink a", "same", unexplained},
+	} {
+		calls, s := parseSequence(test.sequence), parseState(test.state)
+		if got := explainWithin(calls, true, s, 50); got != test.want {
+			t.Errorf("%s leaves %v: got %q, want %q", test.sequence, s, got, test.want)
+		}
+		if got := explainWithin(calls, false, s, 50); got != unexplained && test.want != inModel {
+			t.Errorf("%s leaves %v without strict directories: got %q, want none", test.sequence, s, got)
+		}
 	}
 }

@@ -41,6 +41,11 @@ func (c *call) isSync() bool {
 	return c.verb == "fsync" || c.verb == "fdatasync" || c.option != "" && c.verb != "fallocate"
 }
 
+// newName returns the path that c gives to a file, or "".
+func (c *call) newName() string {
+	return map[string]string{"create": c.first, "link": c.second, "rename": c.second}[c.verb]
+}
+
 func parseSequence(sequence string) (calls []call) {
 	for i, text := range strings.Split(sequence, ", ") {
 		words := append(strings.Fields(text), "", "", "")
