@@ -18,7 +18,7 @@ import (
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/operating/against"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

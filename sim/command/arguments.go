@@ -13,7 +13,7 @@ import (
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/downtime"
 	"raftkv/sim/internal/operating/study"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -14,7 +14,7 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/batch/results"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // batchOptions holds the flags of the commands that run many seeds in parallel.

@@ -10,7 +10,7 @@ import (
 	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/render/export"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // checkOptions holds the flags of sim check.

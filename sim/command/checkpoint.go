@@ -11,7 +11,7 @@ import (
 	"raftkv/sim/internal/apps/explore"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/batch/results"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // checkpointKind identifies the checkpoint files of sim explore -resume.

@@ -23,10 +23,10 @@ import (
 	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/operating/rehearse"
 	"raftkv/sim/internal/operating/study"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/atomicfile"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/system/watchdog"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // shells lists the shells that sim completion supports. Each script gets its candidates by running

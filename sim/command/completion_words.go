@@ -13,8 +13,8 @@ import (
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/operating/study"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/text"
 )
 
 // A suggestion is a completion candidate and its description.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // TestSuggestions checks the candidates for partial command lines. Each case lists the words that

@@ -16,8 +16,8 @@ import (
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/learning/course"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/builtin"
 	"raftkv/sim/scenario"
 )

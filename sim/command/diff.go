@@ -6,8 +6,8 @@ import (
 	"os"
 	"reflect"
 
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -14,8 +14,8 @@ import (
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/encoding/marker"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/sysinfo"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -10,7 +10,7 @@ import (
 	"raftkv/scenarios"
 	"raftkv/sim/internal/apps/explore"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -12,8 +12,8 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/viewer/page"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // options is the interface between the argument parser and a command. Each command declares its own

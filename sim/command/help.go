@@ -23,7 +23,7 @@ import (
 	"raftkv/sim/internal/operating/logs/report"
 	"raftkv/sim/internal/operating/study"
 	"raftkv/sim/internal/render/inspect"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/goserver"
 	"raftkv/sim/scenario"
 )

@@ -6,7 +6,7 @@ import (
 	"raftkv/sim/internal/operating/against"
 	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/operating/study"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // helpPages contains the help for each command. A page starts with indented examples, and {flags}

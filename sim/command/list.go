@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // excerptGap is the marker line that stands for any number of omitted lines in an excerpt.

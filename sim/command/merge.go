@@ -13,7 +13,7 @@ import (
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/study"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // mergeOptions holds the flags of sim merge.

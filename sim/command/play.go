@@ -13,8 +13,8 @@ import (
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/learning/play"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/batch/results"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // inSourceTree is the command that runs sim from the root of the repository.

@@ -19,9 +19,9 @@ import (
 	"raftkv/sim/internal/operating/logs/incident"
 	events "raftkv/sim/internal/operating/logs/records"
 	"raftkv/sim/internal/operating/logs/report"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/render/viewer/page"
+	"raftkv/sim/internal/text"
 )
 
 // The extension of the -o file selects what sim read writes.

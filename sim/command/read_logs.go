@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // readLogs reads the logs named in operands, each of which is a file, a directory, or "-" for

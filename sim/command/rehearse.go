@@ -10,7 +10,7 @@ import (
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/operating/rehearse"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

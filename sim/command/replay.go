@@ -15,7 +15,7 @@ import (
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/inspect"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/scenario"
 )

@@ -7,7 +7,7 @@ import (
 
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

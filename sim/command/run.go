@@ -14,7 +14,7 @@ import (
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

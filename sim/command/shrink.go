@@ -19,7 +19,7 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -11,9 +11,9 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/render/viewer/view"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

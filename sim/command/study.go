@@ -14,7 +14,7 @@ import (
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/operating/rehearse"
 	"raftkv/sim/internal/operating/study"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

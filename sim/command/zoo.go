@@ -16,9 +16,9 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/batch/results"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/atomicfile"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // checkAfter reports an error if the "after" key of fault n does not name another fault, or if it

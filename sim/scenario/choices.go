@@ -5,7 +5,7 @@ import (
 
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/claims"
 )
 

@@ -7,7 +7,7 @@ import (
 	"raftkv/sim/internal/encoding/latencyfile"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

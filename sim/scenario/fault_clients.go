@@ -7,7 +7,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/faultverb"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/record"

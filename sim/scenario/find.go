@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Find reads the scenario file at the path name or, if there is no such file, the built-in scenario

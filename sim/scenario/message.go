@@ -6,7 +6,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/record"

@@ -9,7 +9,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world"
 )
 

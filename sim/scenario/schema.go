@@ -11,7 +11,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/server"

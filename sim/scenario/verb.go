@@ -6,7 +6,7 @@ import (
 
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/faultverb"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

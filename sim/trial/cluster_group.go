@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // NewCluster returns a cluster at time 0 that has the given settings. Its seed is 1, unless the

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -9,8 +9,8 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

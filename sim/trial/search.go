@@ -13,7 +13,7 @@ import (
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/scenario"
 )

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/postmortem"
 )
 

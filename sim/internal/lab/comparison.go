@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/names/checkname"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

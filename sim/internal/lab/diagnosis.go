@@ -4,7 +4,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/traffic"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

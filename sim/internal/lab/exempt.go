@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world"
 )
 

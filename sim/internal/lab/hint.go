@@ -12,7 +12,7 @@ import (
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

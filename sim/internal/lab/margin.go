@@ -3,7 +3,7 @@ package lab
 import (
 	"fmt"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

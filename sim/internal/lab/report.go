@@ -6,7 +6,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/render/inspect"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

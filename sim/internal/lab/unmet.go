@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

@@ -10,8 +10,8 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

@@ -11,7 +11,7 @@ import (
 // layers lists the directories of each layer, lowest first. A package belongs to the innermost listed
 // directory that contains it. Paths are resolved by [packagePath].
 var layers = [][]string{
-	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "names", "render/text",
+	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "names", "text",
 		"encoding/marker", "system", "wholeserver/attachment", "wholeserver/gocover", "wholeserver/kernel"},
 	{"sim/record", "sim/guest", "analysis/stats", "names/frozen", "world/disk/memdisk", "system/watchdog",
 		"system/atomicfile", "system/gobuild"},

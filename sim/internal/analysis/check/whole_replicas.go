@@ -6,7 +6,7 @@ import (
 
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

@@ -21,7 +21,7 @@ import (
 	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/encoding/edn"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -15,7 +15,7 @@ import (
 	"raftkv/sim/internal/encoding/edn"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -8,7 +8,7 @@ import (
 
 	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

@@ -14,7 +14,7 @@ import (
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

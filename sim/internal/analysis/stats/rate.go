@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Z95 is the z-score of a two-sided 95% confidence interval.

@@ -15,9 +15,9 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/render/viewer/view"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

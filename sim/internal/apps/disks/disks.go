@@ -18,7 +18,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/render/inspect"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/atomicfile"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/server"
 )
 

@@ -2,7 +2,7 @@ package explore
 
 import (
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Format and Version identify the JSON format of a report.

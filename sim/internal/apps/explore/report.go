@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // String returns the limits of the scope, as in "3 servers, 2 terms, 1 command, 1 crash".

@@ -10,7 +10,7 @@ import (
 	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/marker"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A scenarioWriter writes an execution as the manual steps of a scenario.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Position identifies a position in a transcript, either by a number of commands or by a label such

@@ -36,7 +36,7 @@ import (
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/checkname"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/faultverb"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/gocover"
 )
 

@@ -7,7 +7,7 @@ import (
 	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Numbers holds the metrics of one run. Lines written by older versions do not include them.

@@ -9,7 +9,7 @@ import (
 	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // separateMax is the maximum number of scenarios that a passing sweep summarizes one by one.

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"raftkv/sim/internal/encoding/junit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // WriteJUnit writes the report as JUnit XML for CI systems. If the sweep did not pass, at least one

@@ -14,7 +14,7 @@ import (
 
 	"raftkv/sim/internal/encoding/junit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // junitFormat describes the subset of the JUnit schema that reports use. It maps each element to

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/text"
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"

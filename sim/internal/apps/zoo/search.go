@@ -17,7 +17,7 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Search describes a search for one bug: the seeds to run, the checks that count as a detection,

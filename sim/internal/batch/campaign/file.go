@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"os"
 
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/filelock"
+	"raftkv/sim/internal/text"
 )
 
 // Open loads existing results and opens a file for new ones. The arguments are file names, and

@@ -12,7 +12,7 @@ import (
 	"os"
 	"slices"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Lines is an index of a campaign's existing results files, which have one line per run. It also

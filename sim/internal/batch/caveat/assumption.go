@@ -7,7 +7,7 @@ import (
 
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

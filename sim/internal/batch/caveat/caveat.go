@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Unapplied counts the runs in which a fault of the scenario did not take full effect. The zero

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Exempt adds up what the checks have left out of many runs.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // AllKnown is the reason why a batch is inconclusive if known failures have left no run to pass.

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/atomicfile"
+	"raftkv/sim/internal/text"
 )
 
 // A Kind is a type of output file. A file may overwrite only a file of the same kind. The zero Kind

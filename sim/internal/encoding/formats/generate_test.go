@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // table matches a placeholder line in the template.

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/marker"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A Suite is a named group of test cases.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

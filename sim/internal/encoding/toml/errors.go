@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // MaxErrors is the maximum number of errors that an [Error] lists.

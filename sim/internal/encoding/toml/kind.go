@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A Reader decodes a document according to a schema. It continues after an error in order to report

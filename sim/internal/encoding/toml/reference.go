@@ -3,7 +3,7 @@ package toml
 import (
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A Reference builds the plain-text documentation of a schema.

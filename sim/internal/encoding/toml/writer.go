@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A jsonString holds any bytes, because an implementation under test chooses some strings. See

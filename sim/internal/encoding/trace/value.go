@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/junit"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // notGraded is the ID of the failure that [NotGraded] reports.

@@ -16,7 +16,7 @@ import (
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/learning/labbuild"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

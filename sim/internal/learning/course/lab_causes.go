@@ -10,7 +10,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

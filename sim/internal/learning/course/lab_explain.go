@@ -17,7 +17,7 @@ import (
 	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

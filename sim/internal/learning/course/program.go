@@ -17,8 +17,8 @@ import (
 	"time"
 
 	guest "raftkv/sim/guest/api"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/text"
 )
 
 // A Go submission is built into a complete simulator binary, which grades itself.

@@ -10,9 +10,9 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/render/viewer/view"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

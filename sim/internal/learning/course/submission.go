@@ -12,7 +12,7 @@ import (
 	"time"
 
 	guest "raftkv/sim/guest/api"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/builtin"
 )
 

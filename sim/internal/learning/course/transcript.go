@@ -7,7 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/disk/memdisk"
 )
 

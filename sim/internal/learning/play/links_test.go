@@ -14,10 +14,10 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

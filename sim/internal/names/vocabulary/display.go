@@ -11,7 +11,7 @@ import (
 	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

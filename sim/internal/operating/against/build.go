@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/text"
 )
 
 // commitOf resolves a Git revision to an abbreviated commit hash. It returns "" if there is no such

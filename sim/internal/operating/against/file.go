@@ -14,7 +14,7 @@ import (
 
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Kind describes the format of the JSON report.

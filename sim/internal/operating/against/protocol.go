@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 const maxListed = 4 // number of changes that a sentence names before summarizing the rest

@@ -11,8 +11,8 @@ import (
 
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/text"
 )
 
 // WorkingTree is the name of the version that is built from the working tree.

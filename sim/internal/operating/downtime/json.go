@@ -5,7 +5,7 @@ import (
 	"math/big"
 
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // The format name and version of the JSON report.

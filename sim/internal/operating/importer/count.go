@@ -10,7 +10,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/operating/importer/source"
 	"raftkv/sim/internal/operating/importer/syntax"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // defaultServers is the number of servers to assume if the files give no hint.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/operating/importer/source"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // identify returns the system and the sources that belong to it. The name is that of -system, or

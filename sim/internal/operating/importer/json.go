@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // ReportFormat and ReportVersion identify the output of sim import -json.

@@ -9,7 +9,7 @@ import (
 
 	"raftkv/sim/internal/operating/importer/source"
 	"raftkv/sim/internal/operating/importer/syntax"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // width leaves room for the "# " that precedes the report in a scenario file.

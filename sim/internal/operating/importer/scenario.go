@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // These assumptions are part of every imported scenario.

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"raftkv/sim/internal/operating/importer/source"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A mention is an occurrence of a normalized key in the text of a file.

@@ -8,9 +8,9 @@ import (
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

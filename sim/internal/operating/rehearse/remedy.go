@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"

@@ -9,7 +9,7 @@ import (
 
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

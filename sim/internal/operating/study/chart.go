@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/render/chart"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // WriteSVG writes a chart of the primary metric for all cells.

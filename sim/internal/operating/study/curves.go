@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/render/chart"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // The format name and version of the JSON report.

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 //go:embed page.html

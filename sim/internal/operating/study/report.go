@@ -12,7 +12,7 @@ import (
 	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // TextOptions supplies the commands that a report prints.

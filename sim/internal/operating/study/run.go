@@ -7,7 +7,7 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // minSeeds is the number of seeds that a study runs before it may stop on its own. With fewer, the

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/stats"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Summary returns the summary of the report: the recommended setting, if the data supports one, the

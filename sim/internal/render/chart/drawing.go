@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // The width of a chart and the edges of its plot area. Axis labels are to the left of and below the

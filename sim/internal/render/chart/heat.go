@@ -1,6 +1,6 @@
 package chart
 
-import "raftkv/sim/internal/render/text"
+import "raftkv/sim/internal/text"
 
 const (
 	heatRow       coord = 440

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 const (

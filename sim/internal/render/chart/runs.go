@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // drawRuns draws a histogram of the runs of a single setting.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/metrics"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -12,7 +12,7 @@ import (
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

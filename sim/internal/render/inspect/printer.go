@@ -7,7 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A printer formats lines and tables so that they are at most width columns wide.

@@ -2,7 +2,7 @@ package inspect
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/server"
 )

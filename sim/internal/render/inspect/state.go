@@ -8,7 +8,7 @@ package inspect
 
 import (
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // These constants limit the lengths of the lists in a State. A log keeps its last entries, and

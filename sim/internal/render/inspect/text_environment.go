@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // Limits on the messages and clients that are printed.

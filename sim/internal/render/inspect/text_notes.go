@@ -7,7 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A note describes an unusual condition of one server.

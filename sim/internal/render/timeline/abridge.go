@@ -3,7 +3,7 @@ package timeline
 import (
 	"slices"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -8,7 +8,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -7,7 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

@@ -1,7 +1,7 @@
 package timeline
 
 import (
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

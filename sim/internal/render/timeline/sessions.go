@@ -3,7 +3,7 @@ package timeline
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

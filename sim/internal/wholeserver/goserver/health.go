@@ -7,7 +7,7 @@ import (
 
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 

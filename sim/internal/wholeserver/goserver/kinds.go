@@ -12,7 +12,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
 )

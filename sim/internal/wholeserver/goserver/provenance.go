@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
-	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/claims"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )

@@ -7,7 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )

@@ -10,7 +10,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"

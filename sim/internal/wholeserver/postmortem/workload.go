@@ -10,7 +10,7 @@ import (
 	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

@@ -6,7 +6,7 @@ import (
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/gocover"

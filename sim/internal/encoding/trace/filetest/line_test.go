@@ -11,7 +11,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 

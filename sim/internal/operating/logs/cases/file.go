@@ -10,7 +10,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // ErrEncoding is the error for an archive, or a compression or encoding that is not supported.

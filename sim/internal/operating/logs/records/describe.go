@@ -7,7 +7,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // describe returns the text for an event that no kind of record expresses, or "".

@@ -9,7 +9,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // The lengths to which a message is shortened.

@@ -8,7 +8,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // notes describes the limits of the input and the corrections that were applied to it.

@@ -8,7 +8,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // The name and version of the JSON format.

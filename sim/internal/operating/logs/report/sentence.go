@@ -14,7 +14,7 @@ import (
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 func newWriter(in *incident.Incident) *writer {

@@ -10,7 +10,7 @@ import (
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // summary returns one sentence about the leadership and one about the most important error. The

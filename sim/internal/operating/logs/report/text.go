@@ -9,7 +9,7 @@ import (
 	"raftkv/sim/internal/operating/logs/cases"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A Section is a titled part of the report as people read it.

@@ -9,7 +9,7 @@ import (
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // timeline returns the changes of leadership, and the events that put them in context.

@@ -10,7 +10,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/text"
 )
 
 // A Heading summarizes a run for the top of a page: its scenario, seed, and verdict.
