@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"io"
 
-	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/lab/capture"
 	"raftkv/sim/internal/learning/course"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/scenario"

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/batch/capture"
+	"raftkv/sim/internal/lab/capture"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"

@@ -18,7 +18,7 @@ var layers = [][]string{
 	{"encoding", "names/vocabulary", "world/builtin", "wholeserver/claims", "wholeserver/wasmbuild"},
 	{"analysis", "wholeserver/stacks"},
 	{"world", "render", "space", "wholeserver/postmortem"},
-	{"sim/scenario", "render/inspect", "batch/capture", "wholeserver/goserver"},
+	{"sim/scenario", "render/inspect", "lab/capture", "wholeserver/goserver"},
 	{"lab", "space/generator"},
 	{"batch", "render/viewer"},
 	{"batch/results"},

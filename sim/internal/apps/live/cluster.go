@@ -14,8 +14,8 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/lab/capture"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/vtime"

@@ -27,12 +27,12 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/lab/capture"
 	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"

@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	guest "raftkv/sim/guest/api"
-	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/lab/capture"
 	"raftkv/sim/internal/system/realpath"
 	"raftkv/sim/scenario"
 )

@@ -4,8 +4,8 @@
 package timelimit
 
 import (
-	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/lab/capture"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/record"
