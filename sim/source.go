@@ -35,7 +35,7 @@ import (
 //go:embed internal/learning/play/archived/README.md internal/learning/play/browser
 //go:embed internal/operating/study/page.html
 //go:embed internal/system/gobuild/go.mod.txt internal/system/gobuild/go.sum.txt
-//go:embed internal/render/viewer/page/browser
+//go:embed internal/apps/viewer/page/browser
 //go:embed internal/wholeserver/wasmbuild/overlay
 var source embed.FS
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/text"
 )
 

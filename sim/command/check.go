@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"raftkv/sim/internal/analysis/history"
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/text"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/text"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/sweep"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/scenario"
 )

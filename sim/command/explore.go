@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/apps/explore"
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/system/sysinfo"

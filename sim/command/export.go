@@ -8,11 +8,11 @@ import (
 	"io"
 	"strings"
 
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
+	"raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
-	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/operating/downtime"
 	"raftkv/sim/internal/operating/importer"

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/study"
 	"raftkv/sim/internal/text"

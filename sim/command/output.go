@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 )
 
 // try checks that the output file named by a flag is writable and that writing it would not

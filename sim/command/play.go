@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/learning/play"
 	"raftkv/sim/internal/system/gobuild"

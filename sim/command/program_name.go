@@ -10,7 +10,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/text"
 )
 

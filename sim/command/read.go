@@ -10,7 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
+	"raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
@@ -20,7 +21,6 @@ import (
 	events "raftkv/sim/internal/operating/logs/records"
 	"raftkv/sim/internal/operating/logs/report"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/text"
 )
 

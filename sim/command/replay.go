@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"raftkv/sim/internal/apps/replay"
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"

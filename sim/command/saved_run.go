@@ -3,8 +3,8 @@ package command
 import (
 	"path/filepath"
 
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"

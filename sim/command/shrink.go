@@ -12,8 +12,8 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/apps/replay"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/shrink"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/trace"

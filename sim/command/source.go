@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/shrink"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/operating/rehearse"
 	"raftkv/sim/internal/operating/study"

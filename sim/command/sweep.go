@@ -13,9 +13,9 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/apps/zoo"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/system/atomicfile"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/text"

@@ -8,9 +8,9 @@ import (
 	"pgregory.net/rapid"
 
 	builtin "raftkv/scenarios"
+	"raftkv/sim/internal/apps/generator"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/space/generator"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

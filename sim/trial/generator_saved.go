@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"raftkv/sim/internal/space/generator"
+	"raftkv/sim/internal/apps/generator"
 	"raftkv/sim/scenario"
 )
 

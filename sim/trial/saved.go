@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"raftkv/sim/internal/apps/replay"
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/scenario"

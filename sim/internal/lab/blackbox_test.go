@@ -15,7 +15,7 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/analysis/metrics"
-	"raftkv/sim/internal/space/generator"
+	"raftkv/sim/internal/apps/generator"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"

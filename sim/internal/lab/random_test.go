@@ -7,7 +7,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/space/generator"
+	"raftkv/sim/internal/apps/generator"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/space/generator"
+	"raftkv/sim/internal/apps/generator"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -87,7 +87,7 @@ func deterministic(pkg string) bool {
 		packagePath("wholeserver/wasmbuild/derive"), packagePath("wholeserver/claims"),
 		packagePath("wholeserver/gocover"), packagePath("system/atomicfile"), packagePath("batch/campaign"),
 		packagePath("system/filelock"), packagePath("operating/against"), packagePath("system/gobuild"),
-		packagePath("batch/timelimit"), packagePath("batch/results"), packagePath("batch/fingerprint"),
+		packagePath("batch/timelimit"), packagePath("apps/results"), packagePath("batch/fingerprint"),
 		packagePath("operating/study"), packagePath("apps/sweep"), packagePath("learning/course"),
 		packagePath("apps/replay"), packagePath("apps/zoo"), packagePath("apps/disks"),
 		packagePath("testutil/deeptest"), packagePath("testutil/chromium"), packagePath("testutil/golden"),

@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/apps/viewer/view"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/render/viewer/page"
+	"raftkv/sim/internal/apps/viewer/page"
 )
 
 //go:embed browser

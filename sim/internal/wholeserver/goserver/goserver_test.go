@@ -11,10 +11,10 @@ import (
 	"sync"
 	"testing"
 
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/timeline"

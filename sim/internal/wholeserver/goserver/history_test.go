@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/history"
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/record"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"raftkv/sim/internal/apps/cause"
+	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"

@@ -10,11 +10,11 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/apps/viewer/view"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/render/chart"
-	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/scenario"
 )
 

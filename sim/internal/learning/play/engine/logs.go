@@ -8,13 +8,13 @@ import (
 	"io"
 	"strings"
 
+	"raftkv/sim/internal/apps/viewer/view"
 	"raftkv/sim/internal/operating/logs/cases"
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
 	"raftkv/sim/internal/operating/logs/records"
 	"raftkv/sim/internal/operating/logs/report"
-	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/record"
 )
 

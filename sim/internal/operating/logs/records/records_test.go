@@ -13,13 +13,13 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/check"
+	viewer "raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
 	"raftkv/sim/internal/operating/logs/records"
 	"raftkv/sim/internal/render/timeline"
-	viewer "raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 )

@@ -8,10 +8,10 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/apps/viewer/view"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/render/inspect"
-	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/record"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/apps/results"
+	"raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
-	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

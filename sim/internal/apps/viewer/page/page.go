@@ -12,9 +12,9 @@ import (
 	"html/template"
 	"io"
 
+	"raftkv/sim/internal/apps/viewer/view"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/chart"
-	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/inspect"
-	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/apps/viewer/view"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/scenario"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/apps/viewer/view"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -27,6 +27,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
@@ -37,7 +38,6 @@ import (
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/chart"
-	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/system/atomicfile"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"

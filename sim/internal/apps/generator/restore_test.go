@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/apps/generator"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/space/generator"
 	"raftkv/sim/scenario"
 )
 

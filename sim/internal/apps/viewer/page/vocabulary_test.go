@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
