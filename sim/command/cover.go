@@ -10,7 +10,7 @@ import (
 
 	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/apps/sweep"
-	"raftkv/sim/internal/wholeserver/gocover"
+	"raftkv/sim/internal/encoding/gocover"
 	"raftkv/sim/scenario"
 )
 

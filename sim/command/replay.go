@@ -12,11 +12,11 @@ import (
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/apps/results"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/encoding/stacks"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/scenario"
 )
 

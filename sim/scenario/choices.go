@@ -5,8 +5,8 @@ import (
 
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // choicesField returns the table [choices]. It has a line for each value, so that shrinking and the

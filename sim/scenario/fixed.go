@@ -5,9 +5,9 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/space"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 )
 

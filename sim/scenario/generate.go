@@ -8,10 +8,10 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/space"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 

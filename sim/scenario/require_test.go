@@ -6,7 +6,7 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/scenario"
 )
 

@@ -20,11 +20,11 @@ import (
 	"raftkv/sim/internal/encoding/latencyfile"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/space"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 )

@@ -14,9 +14,9 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )

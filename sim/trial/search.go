@@ -13,8 +13,8 @@ import (
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/scenario"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"raftkv/sim/internal/wholeserver/attachment"
+	"raftkv/sim/internal/names/attachment"
 )
 
 // A WholeServer describes a black box that is a complete server program. It has its own store,

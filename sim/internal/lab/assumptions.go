@@ -6,10 +6,10 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )

@@ -6,10 +6,10 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/stacks"
 	"raftkv/sim/internal/wholeserver/postmortem"
-	"raftkv/sim/internal/wholeserver/stacks"
 )
 
 // Controls caches what the control runs of whole servers have shown, so that a failed run can be

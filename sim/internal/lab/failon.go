@@ -5,7 +5,7 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

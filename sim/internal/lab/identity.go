@@ -7,7 +7,7 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/wholeserver/postmortem"
 	"raftkv/sim/scenario"
 )

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/stacks"
 	"raftkv/sim/internal/system/watchdog"
-	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/scenario"
 )
 

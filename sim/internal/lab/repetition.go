@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/stacks"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/postmortem"
-	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
 )

@@ -12,11 +12,11 @@ import (
 // directory that contains it. Paths are resolved by [packagePath].
 var layers = [][]string{
 	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "names", "text",
-		"encoding/marker", "system", "wholeserver/attachment", "wholeserver/gocover", "wholeserver/kernel"},
+		"encoding/marker", "system", "names/attachment", "encoding/gocover", "wholeserver/kernel"},
 	{"sim/record", "sim/guest", "analysis/stats", "names/frozen", "world/disk/memdisk", "system/watchdog",
 		"system/atomicfile", "system/gobuild"},
-	{"encoding", "names/vocabulary", "world/builtin", "wholeserver/claims", "wholeserver/wasmbuild"},
-	{"analysis", "wholeserver/stacks"},
+	{"encoding", "names/vocabulary", "world/builtin", "names/claims", "wholeserver/wasmbuild"},
+	{"analysis", "encoding/stacks"},
 	{"world", "render", "space", "wholeserver/postmortem"},
 	{"sim/scenario", "render/inspect", "lab/capture", "wholeserver/goserver"},
 	{"lab", "apps/generator"},

@@ -14,8 +14,8 @@ package space
 import (
 	"strings"
 
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A Fragment is a group of parts that are kept or dropped together. A part is either a line of the

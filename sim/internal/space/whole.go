@@ -7,10 +7,10 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A run of whole servers costs a thousand times as much as one of raftkv/raft, and their options

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/operation"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 func TestSparingStartupKeepsCrashesInStalls(t *testing.T) {

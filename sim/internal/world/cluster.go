@@ -2,7 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )

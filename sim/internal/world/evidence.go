@@ -4,8 +4,8 @@ import (
 	"iter"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

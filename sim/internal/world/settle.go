@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
 )

@@ -6,10 +6,10 @@ import (
 	"strconv"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

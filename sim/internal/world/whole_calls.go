@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )

@@ -2,8 +2,8 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )

@@ -2,10 +2,10 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

@@ -2,8 +2,8 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A roster is what an operator knows of the membership from the responses to its calls.

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 )
 
 type rosterCall struct {

@@ -52,11 +52,11 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/encoding/gocover"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
-	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/server"

@@ -1,6 +1,6 @@
 package check
 
-import "raftkv/sim/internal/wholeserver/claims"
+import "raftkv/sim/internal/names/claims"
 
 // WarningSymptom returns the symptom of a run that fails because of a warning. It is in users'
 // lists of known failures and must not change.

@@ -13,11 +13,11 @@ import (
 	_ "raftkv/sim/guest/multipaxos"
 	_ "raftkv/sim/guest/wasm"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/operation"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -8,7 +8,7 @@ import (
 
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 
 	"raftkv/sim/internal/encoding/marker"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 )
 
 // checksumLine returns the line of [ChecksumsFile] for a file in dir, as sha256sum prints it.

@@ -5,8 +5,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"

@@ -7,9 +7,9 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

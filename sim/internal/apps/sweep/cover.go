@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"slices"
 
+	"raftkv/sim/internal/encoding/gocover"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/gocover"
 )
 
 // Profile returns the coverage of the server's source by all runs in the report.

@@ -14,9 +14,9 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/encoding/gocover"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/record"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/scenario"
 )
 

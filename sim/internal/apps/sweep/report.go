@@ -9,9 +9,9 @@ import (
 	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/encoding/gocover"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/gocover"
 )
 
 // A Report accumulates the results of a sweep as counts and a limited sample of failures, so its

@@ -13,7 +13,7 @@ import (
 // packages lists the directories, relative to sim/internal, that declare file formats.
 var packages = []string{
 	"learning/course", "operating/downtime", "apps/explore", "operating/rehearse", "batch/caveat",
-	"wholeserver/gocover", "lab", "analysis/check", "analysis/history", "operating/against", "operating/study",
+	"encoding/gocover", "lab", "analysis/check", "analysis/history", "operating/against", "operating/study",
 	"apps/sweep", "batch/campaign", "operating/importer", "operating/logs/report", "encoding/trace", "render/inspect",
 	"render/chart",
 }

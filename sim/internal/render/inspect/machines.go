@@ -2,8 +2,8 @@ package inspect
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/wholeserver/claims"
-	"raftkv/sim/internal/wholeserver/stacks"
+	"raftkv/sim/internal/encoding/stacks"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/server"
 )

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/wasmbuild"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

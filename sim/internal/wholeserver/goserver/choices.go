@@ -9,7 +9,7 @@ import (
 	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 )
 
 const choicesExample = "{snapshot_count = [10000, 50, 5]}"

@@ -3,7 +3,7 @@ package goserver
 import (
 	"sync"
 
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/wasmbuild"
 )

@@ -11,8 +11,8 @@ import (
 
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A description is the contents of a description file; see [keys].

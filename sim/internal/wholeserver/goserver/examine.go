@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/encoding/stacks"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/files"
-	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/internal/world/server"
 )
 

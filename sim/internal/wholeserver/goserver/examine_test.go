@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/encoding/stacks"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/stacks"
 )
 
 func TestGoroutines(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/scenario"
 )
 

@@ -38,9 +38,9 @@ import (
 
 	guest "raftkv/sim/guest/api"
 	_ "raftkv/sim/guest/wasm" // sets loader.Load
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/system/gobuild"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

@@ -7,11 +7,11 @@ import (
 	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // keyGroups lists the keys of a description file by purpose.

@@ -10,11 +10,11 @@ import (
 
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // This file parses the values in a description file.

@@ -9,8 +9,8 @@ import (
 
 	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"

@@ -11,10 +11,10 @@ import (
 	"sync"
 	"unicode"
 
+	"raftkv/sim/internal/encoding/gocover"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/system/gobuild"
-	"raftkv/sim/internal/wholeserver/claims"
-	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/loader"
 	"raftkv/sim/internal/wholeserver/wasmbuild"

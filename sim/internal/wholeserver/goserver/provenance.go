@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A buildFile is the file build.json of a saved run; see sim/docs/reference/files.md.

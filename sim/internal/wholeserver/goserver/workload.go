@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	guest "raftkv/sim/guest/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel"
 )
 

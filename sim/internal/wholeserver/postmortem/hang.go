@@ -9,9 +9,9 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/stacks"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/record"
 )
 

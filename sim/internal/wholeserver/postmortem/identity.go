@@ -8,12 +8,12 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/stacks"
 	"raftkv/sim/internal/names/checkname"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/claims"
-	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/record"
 )
 

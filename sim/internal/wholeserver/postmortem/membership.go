@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 

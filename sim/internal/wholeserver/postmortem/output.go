@@ -10,9 +10,9 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/stacks"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/record"
 )
 

@@ -24,11 +24,11 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 

@@ -8,13 +8,13 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 

@@ -1,8 +1,8 @@
 package postmortem
 
 import (
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 

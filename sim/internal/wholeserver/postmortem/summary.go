@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"raftkv/sim/internal/encoding/gocover"
 	"raftkv/sim/internal/system/gobuild"
-	"raftkv/sim/internal/wholeserver/gocover"
 )
 
 // blocksName is the file of a cache entry that lists the blocks with counters.

@@ -3,9 +3,9 @@ package server
 import (
 	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/system/watchdog"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/disk/journal"
 )
 

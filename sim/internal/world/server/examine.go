@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"iter"
 
-	"raftkv/sim/internal/wholeserver/stacks"
+	"raftkv/sim/internal/encoding/stacks"
 )
 
 // An Examinable is a [Process] that can be examined once its run has stopped. Each method ends the

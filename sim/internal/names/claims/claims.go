@@ -10,11 +10,11 @@ import (
 
 	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
+	"raftkv/sim/internal/names/attachment"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/wholeserver/attachment"
 )
 
 // A Server holds the claims of a whole server. It does not change once its protocol exists.
