@@ -14,7 +14,7 @@ import (
 
 // TestTranscripts runs the transcripts in ../testdata/raft. Each command is one event, and below it
 // is everything that the servers then do. Messages are numbered in the order in which they are
-// sent, and the writes of a server in the order in which they are issued. (text_test.go explains
+// sent, and the writes of a server in the order in which they are issued. (harness_text_test.go explains
 // the notation of messages.)
 //
 //	nodes n=5 [options] [timers]   a new cluster with these options; show timers too
@@ -26,7 +26,7 @@ import (
 //	snapshot n1 ..                 servers start to write a snapshot
 //	join [options]                 another server starts, without a configuration
 //	change n1 voters=n1,n4 [learners=n2]   n1 receives a membership change
-//	wait 6                         ticks pass, in a cluster with leases (see clock_test.go)
+//	wait 6                         ticks pass, in a cluster with leases (see harness_clock_test.go)
 //	deliver [#3 ..] [from=n1] [to=n2] [type=RequestVote]   in the order of sending,
 //	drop, duplicate                all messages that match, or those with the given numbers
 //	inject                         adds messages to the network, one a line

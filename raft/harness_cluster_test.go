@@ -19,7 +19,7 @@ type cluster struct {
 	notices  bool // whether a sender is sometimes told that the receiver is down
 	sides    []raft.ServerSet
 	cuts     []link
-	timed    bool // see clock_test.go
+	timed    bool // see harness_clock_test.go
 	now      int
 	judge    figure3
 	quorums  configurations
