@@ -34,7 +34,7 @@ func TestSlowPackagesAreNotLinked(t *testing.T) {
 }
 
 // recompiledMax limits the packages of sim that an edit of the protocol or the store recompiles.
-const recompiledMax = 8
+const recompiledMax = 5
 
 // TestEditsRecompileFewPackages tries edits that change how a package is described to its
 // importers: each adds to its main type, or moves the declarations below that type.

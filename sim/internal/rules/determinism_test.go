@@ -176,37 +176,6 @@ func TestEachFenceHasItsRoom(t *testing.T) {
 	}
 }
 
-// findImportViolations reports the imports that the package's import rule does not allow.
-func findImportViolations(r *sourcePackage) (violations []string) {
-	i := slices.IndexFunc(importRules, func(f importRule) bool { return packagePath(f.pkg) == r.path })
-	if i < 0 {
-		return []string{r.path + ": no import rule: add it to the table in imports_test.go, with a reason"}
-	}
-	for _, imported := range r.imports() {
-		if importRules[i].allows(imported.path) {
-			continue
-		}
-		violations = append(violations, r.format(imported.pos, "%s may not import %s: %s",
-			r.path, imported.path, importRules[i].reason))
-	}
-	return violations
-}
-
-func (f importRule) allows(path string) bool {
-	if f.pkg == onlyEmbed {
-		return path == "embed"
-	}
-	if inStandardLibrary(path) {
-		return true
-	}
-	return slices.ContainsFunc(f.allowed, func(may string) bool {
-		if strings.HasPrefix(may, module) {
-			return path == may
-		}
-		return path == may || strings.HasPrefix(path, may+"/")
-	})
-}
-
 // inStandardLibrary reports whether path is a standard library package. Like the go command, it
 // assumes that the paths of other modules start with a host name.
 func inStandardLibrary(path string) bool {

@@ -10,18 +10,20 @@ import (
 
 // layers lists the directories of each layer, lowest first. A package belongs to the innermost listed
 // directory that contains it. Paths are resolved by [packagePath].
+//
+// Three packages lie outside the layer of their directory, because a public package, which cannot move, comes between.
 var layers = [][]string{
-	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "names", "text",
-		"encoding/marker", "system", "names/attachment", "encoding/gocover", "wholeserver/kernel"},
-	{"sim/record", "sim/guest", "analysis/stats", "names/frozen", "world/disk/memdisk", "system/watchdog",
-		"system/atomicfile", "system/gobuild"},
-	{"encoding", "names/vocabulary", "world/builtin", "names/claims", "wholeserver/wasmbuild"},
-	{"analysis", "encoding/stacks"},
-	{"world", "render", "space", "wholeserver/postmortem"},
-	{"sim/scenario", "render/inspect", "lab/capture", "wholeserver/goserver"},
-	{"lab", "apps/generator"},
-	{"batch", "apps/viewer"},
-	{"apps/results"},
+	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "system",
+		"wholeserver/kernel"},
+	{"names"},
+	{"sim/record", "sim/guest"},
+	{"names/vocabulary", "names/claims"},
+	{"encoding"},
+	{"analysis", "space"},
+	{"world"},
+	{"sim/scenario", "render", "wholeserver"},
+	{"lab"},
+	{"batch"},
 	{"apps", "operating", "testutil", "rules"},
 	{"learning"},
 	{"sim/command", "sim/lab", "sim/trial"},
