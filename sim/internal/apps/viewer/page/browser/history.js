@@ -87,13 +87,20 @@ class KeyHistory {
     const names = clients.map((who, i) => `<b style="grid-row: ${i + 1}">${who}</b>`);
     const bars = shown.map(r =>
       `<button style="grid-row: ${rows.get(r) + 1}; grid-column: ${line(begin(r))} / ${line(end(r))}" ` +
-      `data-look="${lookOf(r)}" data-event="${(r.last ?? r.record).event}" ${r.role ? `data-role="${r.role}"` : ""} ` +
+      `data-look="${this.isExempt(r) ? "exempt" : lookOf(r)}" data-event="${(r.last ?? r.record).event}" ` +
+      `${r.role ? `data-role="${r.role}"` : ""} ` +
       `title="${escaped(`${this.sentence(r)} ${r.response ?? ""}`)}">${escaped(this.label(r))}` +
       `<small>${serverOf(r)}: ${escaped(this.run.resultOf(r))}</small></button>`);
     const rule = `<i style="grid-row: 1 / ${Math.max(1, clients.length) + 1}; grid-column: ${line(cursor)}"></i>`;
     $("history").style.gridTemplateColumns = `max-content repeat(${points.length}, auto)`;
     $("history").innerHTML = [...names, ...bars, rule].join("");
     $("history").scrollLeft = $("history").lastChild.offsetLeft - $("history").clientWidth / 2;
+  }
+
+  // isExempt reports whether a request is a read that may be stale, and that linearizability therefore leaves out.
+  isExempt(r) {
+    const mayBeStale = this.run.result.exempt?.stale_reads && r.client && r.record.action === "get";
+    return mayBeStale && ["done", "answered"].includes(lookOf(r));
   }
 
   label({ record, words }) {
