@@ -51,7 +51,7 @@ func (l *Lab) brokenAssumptions(r *Result) (all []string) {
 	c := l.world.ResolvedConfig()
 	a := assumptionsOf(&c, claims.Of(&l.protocol))
 	if rates := l.forbiddenRates(&a); len(rates) > 0 {
-		all = append(all, fmt.Sprintf("%s, but the clock rate is %s", a.driftSource,
+		all = append(all, fmt.Sprintf("%s, but the configured clock rate is %s", a.driftSource,
 			text.JoinAnd(rates)))
 	}
 	if lie := &l.firstLie; lie.Event != 0 && lie.Event <= last {
@@ -64,7 +64,7 @@ func (l *Lab) brokenAssumptions(r *Result) (all []string) {
 			continue
 		}
 		if fact := a.brokenBy(began, &c); fact != "" {
-			all = append(all, fmt.Sprintf("%s on %v (fault #%d, at %v)", fact, began.Servers,
+			all = append(all, fmt.Sprintf("%s on %v (fault #%d, from %v)", fact, began.Servers,
 				began.Number, began.At))
 		}
 	}

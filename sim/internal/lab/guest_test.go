@@ -66,7 +66,9 @@ func TestAGuestHasTheSameRuns(t *testing.T) {
 func TestAVerdictNamesItsGuest(t *testing.T) {
 	s := parse(t, "f", `protocol = "wrapped"`)
 	r := new(Lab).Run(s, 1, nil)
-	off := []string{"append_goes_on", "valid_state", "log_bounded"}
+	off := []string{
+		"append_goes_on", "valid_state", "log_bounded", "follower_waits", "pre_vote_up_to_date", "learner_caught_up",
+	}
 	if g := r.Guest; g.Protocol != "wrapped" || !slices.Equal(g.Without, []string{"retained_max", "snapshot_chunk"}) ||
 		len(g.Unchecked) != len(off) || !slices.Equal(r.names(check.Off), off) {
 		t.Errorf("got %+v, with the checks %q off", *g, r.names(check.Off))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -35,16 +36,32 @@ func (l *Lab) lateMessageHints(s *scenario.Scenario) (hints []Hint) {
 		if rule.Drops() || m.IsLost {
 			continue
 		}
-		for _, u := range slices.Backward(l.world.Upcoming()) {
-			if !u.Queued && u.At >= m.Sent.At.Add(rule.By) && delivers(&u, &m.Sent) {
-				hints = append(hints, Hint{Says: fmt.Sprintf("The run ended before the message of "+
-					"rule %d arrived (%v). To see its effect, add a request after %v.",
-					m.Rule+1, rule, u.At)})
-				break
-			}
+		ended := fmt.Sprintf("The run ended before the message of rule %d arrived (%v).",
+			m.Rule+1, rule)
+		earliest := m.Sent.At.Add(rule.By)
+		switch at := l.lastArrival(&m.Sent); {
+		case at >= earliest && at.Sub(0) >= s.Cluster.Duration:
+			hints = append(hints, Hint{Says: fmt.Sprintf(
+				"%s To see its effect, raise duration, and send a request after %v.", ended, at)})
+		case at >= earliest:
+			hints = append(hints, Hint{Says: fmt.Sprintf(
+				"%s To see its effect, add a request after %v.", ended, at)})
+		case rule.To.Client != 0 && rule.Delays() && earliest > l.world.Now():
+			hints = append(hints, Hint{Says: ended + " Its client no longer waits for it."})
 		}
 	}
 	return hints
+}
+
+// lastArrival returns the time at which the last copy of the message in r will arrive. It returns
+// -1 if none is in flight, or if its receiver would ignore it.
+func (l *Lab) lastArrival(r *record.Record) vtime.Time {
+	for _, u := range slices.Backward(l.world.Upcoming()) {
+		if !u.Queued && delivers(&u, r) {
+			return u.At
+		}
+	}
+	return -1
 }
 
 // delivers reports whether u is the arrival of the message that is sent in r.

@@ -16,6 +16,8 @@ func TestHintForAMessageInFlight(t *testing.T) {
 		{servers + `do = "delay", by = "5s"`, 1},
 		{servers + `do = "copy", by = "5s"`, 1},
 		{request + `do = "delay", by = "5s"`, 1},
+		{servers + `do = "delay", by = "2m"`, 1},
+		{`link = {from = "n1", to = "c1"}, do = "delay", by = "5s"`, 1},
 		{servers + `do = "delay", by = "1ms"`, 0},
 		{servers + `do = "copy", by = "1ms"`, 0},
 		{servers + `do = "drop"`, 0},

@@ -25,7 +25,7 @@ func TestWhomFaultsSpare(t *testing.T) {
 			"#2 n2"},
 		{`{at = "500ms", do = "transfer_leader", node = "n1"}`, "#1 n1"},
 		{`{at = "500ms", do = "crash", node = "n2"}, {at = "600ms", do = "restart", nodes = ["n2", "n3"]}`, ""},
-		{`{at = "500ms", do = "add_node"}, {at = "501ms", do = "remove_node", node = "n4"}`, "#2 n4"},
+		{`{at = "500ms", do = "add_node"}, {at = "501ms", do = "demote", node = "n4"}`, "#2 n4"},
 		{`{at = "500ms", do = "resume", node = "n2"}`, "#1 n2"},
 		{`{at = "500ms", do = "lose_disk", node = "n2"}, {at = "600ms", do = "lose_disk", node = "leader"}`, "#2 n1"},
 		{`{at = "500ms", do = "revert_disk", node = "n2", for = "1s"}`, ""},
