@@ -149,6 +149,9 @@ func TestTwoSweepsOnOneFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	plan.Canary = runCanary(scenarios.Canary)
+	if err := w.addFingerprint(&plan); err != nil {
+		t.Fatal(err)
+	}
 	first := sweep.New(plan)
 	if err := first.Open("", "lines"); err != nil {
 		t.Fatal(err)
