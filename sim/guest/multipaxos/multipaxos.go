@@ -24,6 +24,35 @@
 //	words.go       the Paxos terms used in the simulator's output
 //
 // The package examples show both phases, message by message.
+//
+// # Terminology
+//
+// Each item gives a term of the papers, its code, and its counterpart in raftkv/raft:
+//
+//   - ballot, slot: [Ballot] and [Slot]. Raft has Term and Index.
+//   - acceptor (ballot_num, accepted): acceptor keeps only the highest-ballot value of each slot.
+//     Raft's persistent has currentTerm, votedFor, and the log.
+//   - proposer, leader: leader. In Raft, it is a candidate and then the leader.
+//   - learner, replica: replica. In Raft, every server calls commitThrough.
+//   - scout, phase 1a: prepare. Raft's startElection sends RequestVote.
+//   - phase 1b (promise): onPrepare reports only the undecided slots. Raft's onRequestVote grants a
+//     vote, without values.
+//   - adopted: countPromise completes phase 1 for all slots at once. Raft has countVote.
+//   - pmax: adopt. Raft does not need it, because of isUpToDate (§5.4.1).
+//   - no-ops for gaps: lead. Raft's becomeLeader appends one no-op per term (§5.4.2).
+//   - preempted: in promise, a leader steps down when it sees a higher ballot, as a Raft leader
+//     does for a higher term.
+//   - slot_in, proposals: onRequest and propose. Only the leader assigns slots. Raft uses the
+//     leader's log.
+//   - commander, phase 2a (accept): sendValues is one commander for all slots. Raft's sendEntries
+//     sends AppendEntries.
+//   - phase 2b (accepted): onAccept and countAccepted. Raft has the response of onAppendEntries.
+//   - decision: sendDecision announces that all slots up to a given one are chosen. Raft's
+//     sendCommit announces commitIndex.
+//   - slot_out, perform: learn. The simulator applies the chosen values, as it does Raft's entries
+//     up to commitIndex.
+//   - WINDOW: lastOpen. A new configuration takes effect in the slot after its own, and the leader
+//     holds back later slots until the configuration is chosen. Raft uses joint consensus.
 package multipaxos
 
 import raft "raftkv/raft/api"

@@ -36,6 +36,10 @@ var (
 //
 //	go test ./sim/internal/apps/zoo -run Mutants -timeout 0 -mutate raft/ -survivors survivors.txt
 //
+// A mutant is a copy of the server code with one small change: a condition that is always true or
+// always false, a deleted statement, or an off-by-one error. Each mutant is tested in up to 400
+// simulations, chosen from those that the change can affect. It survives if none detects it.
+//
 // The surviving mutants must be classified manually as equivalent, as affecting only performance,
 // or as gaps in the checks. The test resumes from the results already in the file.
 func TestMutants(t *testing.T) {

@@ -27,6 +27,25 @@
 //	lab_explain.go  the report
 //	lab_causes.go   the parts of the report that look further back
 //	lab_child.go    grading in a child process
+//
+// # Adding exercises and steps
+//
+// Add an exercise to the file of its step. To test it, add its bug, under the exercise's ID, to
+// mistakes_test.go. Every correct Raft implementation must pass the exercise.
+//
+// To add a step:
+//
+//  1. Add it, with its exercises, to the list in this file.
+//  2. Add scenarios to sim/course/runs, with the step's number as a prefix. The scenarios must
+//     disable every check that cannot pass until a later step is implemented.
+//  3. Add the step's code to the Go and C solutions in sim/course/solution.
+//
+// The flag -start generates the starter code from these comments in the solutions:
+//
+//	[step 6] hint    The lines through [end] solve step 6. In the starter code for step 6, a
+//	                 placeholder with the hint replaces them.
+//	[before 6] code  The code appears only in the starter code of steps 1 to 6.
+//	[solution] text  The line appears in no starter code.
 package course
 
 import (
