@@ -43,7 +43,7 @@ func TestOptimize(t *testing.T) {
 	sections, _ := splitSections(code)
 	metered, _ := withYieldPoints(adaptGo(code))
 	if _, changed := optimize(metered); uint64(changed) < sections.count(codeSection)*9/10 {
-		t.Fatalf("%d of %d functions from %s are optimized, want 90%%; see the checklist in sim/docs/internals.md",
+		t.Fatalf("%d of %d functions from %s are optimized, want 90%%; see the checklist in package gorelease",
 			changed, sections.count(codeSection), sections.goVersion())
 	}
 	deeptest.Only(t, "the module is compiled to machine code twice")

@@ -52,5 +52,14 @@
 // one that the checker has discarded to bound its memory. An excused violation is reported but does
 // not fail the run, because no implementation could have avoided it.
 //
-// sim/docs/internals.md explains how to add a check.
+// # Adding a check
+//
+//  1. In table.go, add a constant before [Assertion], and a row. No field has a default, and an
+//     invariant must cite a section of the paper.
+//  2. In the family that sees the relevant records, increment exercised whenever the check is
+//     evaluated, and call fail if it is violated.
+//  3. Add a record sequence that violates only this check, and a similar one that passes, to
+//     invariantCases in invariants_test.go. If the check is not an invariant, also add its count to
+//     TestExercised.
+//  4. Run the tests with -update to regenerate the reference and the schema.
 package check

@@ -1,5 +1,36 @@
 // Package faultverb is the table of the fault verbs. It holds every decision about a verb, but not
-// its behavior, which is in package world. sim/docs/internals.md explains how to add a verb.
+// its behavior, which is in package world.
+//
+// # Adding a verb
+//
+// Paths are relative to sim/internal, unless they begin with sim.
+//
+//  1. In this file, add a number before [Count], and a row. No field has a default. [Always] changes
+//     the runs of every scenario whose nemesis has the default kinds; [OnRequest] changes none.
+//  2. In world/faults.go, add a one-time effect to activate, or make apply derive a lasting effect
+//     from the active faults.
+//  3. If the nemesis generates the verb, add it to families in space/faults.go. Give a new key its
+//     values in parameter. Whole servers have their own list, in space/whole.go.
+//  4. Add a test of the behavior, and run the tests with -update to regenerate the reference and the
+//     schema.
+//
+// Some verbs need more. If the verb
+//
+//   - has a key that no other verb has, change fault.Fault, and faultFields and checkVerbKeys in
+//     sim/scenario/fault.go.
+//   - has a required parameter, and the nemesis generates it, change setMagnitude in
+//     world/fault/draw.go.
+//   - has the marks [ByRole], change serverVerbs in analysis/coverage/table.go.
+//   - has the effect [Links], [Messages], or [Data], or changes the membership, put its behavior in
+//     world/links.go, world/disk_damage.go, or world/membership.go.
+//   - has the effect [Process], change keptDown in world/processes.go.
+//   - has the effect [Links] or [Messages], change linkVerbs in learning/play/browser/acts.js. A test
+//     compares that list with the table.
+//   - ends other faults, change Begin in world/fault/timeline.go, and onBegan in
+//     analysis/tracker/faults.go.
+//   - cannot affect every member, change candidates in world/fault/target.go, and ineligibleReason
+//     in world/spared.go.
+//   - needs a name in the Go API, add a constant to sim/record/verb.go.
 package faultverb
 
 import (

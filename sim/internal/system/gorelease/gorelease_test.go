@@ -10,7 +10,7 @@ import (
 
 func TestThisReleaseIsListed(t *testing.T) {
 	if !IsTested(runtime.Version()) {
-		t.Errorf("%s is not a tested release; follow the checklist in sim/docs/internals.md", runtime.Version())
+		t.Errorf("%s is not a tested release; follow the checklist in the package comment", runtime.Version())
 	}
 }
 
