@@ -5,14 +5,15 @@
 //
 // Paths are relative to sim/internal, unless they begin with sim.
 //
-//  1. In this file, add a number before [Count], and a row. No field has a default. [Always] changes
-//     the runs of every scenario whose nemesis has the default kinds; [OnRequest] changes none.
+//  1. In this file, add a number before [Count], and a row. No field has a default. [Always]
+//     changes the runs of every scenario whose nemesis has the default kinds; [OnRequest] changes
+//     none.
 //  2. In world/faults.go, add a one-time effect to activate, or make apply derive a lasting effect
 //     from the active faults.
 //  3. If the nemesis generates the verb, add it to families in space/faults.go. Give a new key its
 //     values in parameter. Whole servers have their own list, in space/whole.go.
-//  4. Add a test of the behavior, and run the tests with -update to regenerate the reference and the
-//     schema.
+//  4. Add a test of the behavior, and run the tests with -update to regenerate the reference and
+//     the schema.
 //
 // Some verbs need more. If the verb
 //
@@ -24,8 +25,8 @@
 //   - has the effect [Links], [Messages], or [Data], or changes the membership, put its behavior in
 //     world/links.go, world/disk_damage.go, or world/membership.go.
 //   - has the effect [Process], change keptDown in world/processes.go.
-//   - has the effect [Links] or [Messages], change linkVerbs in learning/play/browser/acts.js. A test
-//     compares that list with the table.
+//   - has the effect [Links] or [Messages], change linkVerbs in learning/play/browser/acts.js. A
+//     test compares that list with the table.
 //   - ends other faults, change Begin in world/fault/timeline.go, and onBegan in
 //     analysis/tracker/faults.go.
 //   - cannot affect every member, change candidates in world/fault/target.go, and ineligibleReason

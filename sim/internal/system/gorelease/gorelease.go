@@ -10,21 +10,21 @@
 //
 //   - internal/optimizer, gopoints.go: Read the changes to the calling convention in
 //     cmd/compile/internal/wasm, cmd/internal/obj/wasm, and runtime/asm_wasm.s.
-//   - optimize.go, clock.go: Compare the speed of a lab on both releases. It depends on the linker's
-//     sections and the wrapper of clock_time_get.
+//   - optimize.go, clock.go: Compare the speed of a lab on both releases. It depends on the
+//     linker's sections and the wrapper of clock_time_get.
 //   - internal/threads, wasi.go: Check go:wasmexport, and the scheduler's use of poll_oneoff.
 //   - points/compile.go: Read the release notes on the language, -toolexec, and go:linkname.
 //
 // In sim/internal:
 //
-//   - wholeserver/wasmbuild/stdlib.go: Read the changes to runtime, syscall, os, and net for wasip1,
-//     to the runtime's unwinder, and to the pass insert_resched_checks. TestStandardLibraryEdits
-//     names each edit that no longer applies.
+//   - wholeserver/wasmbuild/stdlib.go: Read the changes to runtime, syscall, os, and net for
+//     wasip1, to the runtime's unwinder, and to the pass insert_resched_checks.
+//     TestStandardLibraryEdits names each edit that no longer applies.
 //   - encoding/stacks/standard.go: Add the new packages of the standard library.
-//   - learning/labprep, with sim/guest/wasm/blackbox/random.go: Look for changes to ast.Object and to
-//     the GODEBUG settings asynctimerchan and randseednop (https://go.dev/doc/godebug#history).
-//   - learning/course/lab_explain.go, with sim/guest/wasm/bug.go: Check the text of panics, goroutine
-//     dumps, and errors of the go command.
+//   - learning/labprep, with sim/guest/wasm/blackbox/random.go: Look for changes to ast.Object and
+//     to the GODEBUG settings asynctimerchan and randseednop (https://go.dev/doc/godebug#history).
+//   - learning/course/lab_explain.go, with sim/guest/wasm/bug.go: Check the text of panics,
+//     goroutine dumps, and errors of the go command.
 //   - learning/play: Run its tests with Chromium installed.
 package gorelease
 
