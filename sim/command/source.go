@@ -150,13 +150,13 @@ func (o *scenarioOptions) findRun(
 			return nil, saved, err
 		}
 		saved = savedRun{Saved: dir.Saved(), dir: name, sources: dir.Sources}
-		sh.controls = results.ControlsIn(name)
+		sh.controls = results.ControlsIn(name, dir.Scenario.Scenario)
 		return dir.Scenario.Seeded(dir.Seed), saved, nil
 	}
 	resolved, err := o.load(sh)
 	saved = savedIn(o.scenario, resolved)
-	if filepath.Base(o.scenario) == results.ScenarioFile && !saved.Overridden {
-		sh.controls = results.ControlsIn(filepath.Dir(o.scenario))
+	if err == nil && filepath.Base(o.scenario) == results.ScenarioFile && !saved.Overridden {
+		sh.controls = results.ControlsIn(filepath.Dir(o.scenario), resolved.Scenario)
 	}
 	switch {
 	case err != nil:

@@ -344,9 +344,16 @@ func ViolationIn(dir string) (*Violation, error) {
 	return folder.violation, err
 }
 
-// ControlsIn returns the results of the control runs that are saved in dir, if there are any.
-func ControlsIn(dir string) lab.Controls {
+// ControlsIn returns the results of the control runs that are saved in dir, if the code that now
+// runs s has produced them. An equal trace does not suffice, because control runs take other paths.
+func ControlsIn(dir string, s *scenario.Scenario) lab.Controls {
 	saved, _ := readResult(dir)
+	if len(saved.lossTests) == 0 {
+		return lab.Controls{}
+	}
+	if now, err := fingerprint.Of(s.Cluster.Server.Protocol); err != nil || now != saved.Sources {
+		return lab.Controls{}
+	}
 	return lab.SavedControls(saved.Hash, saved.lossTests)
 }
 

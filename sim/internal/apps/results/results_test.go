@@ -3,12 +3,15 @@ package results
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/chart"
@@ -336,5 +339,23 @@ func TestMessagesAreNotPartOfASavedRun(t *testing.T) {
 	}
 	if v, err := ViolationIn(dir); err != nil || v.Check != "finished" || v.Message != other {
 		t.Errorf("ViolationIn = %+v, %v", v, err)
+	}
+}
+
+func TestControlsRequireTheSameSources(t *testing.T) {
+	dir, s := t.TempDir(), parse(t, "num_nodes = 3")
+	now, err := fingerprint.Of(s.Cluster.Server.Protocol)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, sources := range []string{now, "", "0123456789ab", now + ", server 0123456789ab"} {
+		result := fmt.Appendf(nil, `{"format":%q,"seed":"1","sources":%q,"loss_tests":[{"lossless":"passes"}]}`,
+			lab.ResultFormat, sources)
+		if err := os.WriteFile(filepath.Join(dir, ResultFile), result, 0o666); err != nil {
+			t.Fatal(err)
+		}
+		if isReused := !reflect.ValueOf(ControlsIn(dir, s)).IsZero(); isReused != (sources == now) {
+			t.Errorf("sources %q, now %q: reused is %t", sources, now, isReused)
+		}
 	}
 }
