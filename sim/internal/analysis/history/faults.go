@@ -6,33 +6,89 @@ import (
 )
 
 // This file recognizes the processes of faults that are not named nemesis. To take a client for one
-// could raise a false alarm, so any doubt leaves its operations among those without a model.
+// could raise a false alarm, so a violation never depends on ignoring a doubtful call.
 
 var (
-	// faultName matches a value of :f that denotes a fault or its end.
-	faultName = regexp.MustCompile(`(?i)^(start|stop)(.nodes?)?$|(^|[^a-z])(un)?(kill|crash|` +
-		`restart|reboot|pause|resume|partition|isolate|heal|clock|network|fault)s?($|[^a-z])`)
+	// faultName matches a value of :f that as a whole denotes a fault or its end.
+	faultName = regexp.MustCompile(`(?i)^((start|stop|heal)[-_])?(start|stop|kill|crash|restart|` +
+		`reboot|recover|(un)?pause|resume|partition|isolate|heal|bitflip|` +
+		`(corrupt|truncate)[-_]file|(bump|strobe|skew|reset)[-_]clock)` +
+		`([-_](node|server|leader|primary|network)s?)?$`)
 	// injectorName matches the usual names of a process that injects faults.
-	injectorName = regexp.MustCompile(`(?i)^-\d+$|chaos|monkey|(^|[^a-z])fault`)
+	injectorName = regexp.MustCompile(`(?i)chaos|monkey|killer|(^|[^a-z])fault`)
 )
 
-// dropFaults removes and counts the calls of the processes that only inject faults.
-func (h *History) dropFaults(calls []jepsenCall) []jepsenCall {
-	isClient := map[string]bool{}
+// A role says how likely a process is to change a key. It is the greatest role of its calls.
+type role uint8
+
+const (
+	injector role = iota + 1 // it only injects faults
+	doubtful                 // it may have changed a key, but need not have
+	client
+)
+
+// rolesOf returns the role of each process.
+func rolesOf(calls []jepsenCall, s valueShape) map[string]role {
+	isUsed := map[string]bool{}
+	for i := range calls {
+		if calls[i].hasModel() {
+			isUsed[s.keyOf(&calls[i])] = true
+		}
+	}
+	roles := map[string]role{}
 	for i := range calls {
 		c := &calls[i]
-		isClient[c.process] = isClient[c.process] || !c.mayBeFault()
+		roles[c.process] = max(roles[c.process], c.role(s, isUsed))
 	}
-	requests := slices.DeleteFunc(calls, func(c jepsenCall) bool { return !isClient[c.process] })
-	h.faults = len(calls) - len(requests)
-	return requests
+	return roles
 }
 
-// mayBeFault reports whether c looks like a fault. Jepsen completes a fault with :info, so an
-// operation that succeeds must have the name of one.
-func (c *jepsenCall) mayBeFault() bool {
+// role returns the role of c, given the keys that clients use. A call can change a single register
+// without naming it, so the name of its process never suffices to make it a fault.
+func (c *jepsenCall) role(s valueShape, isUsed map[string]bool) role {
 	if isNumber(c.process) || c.hasModel() {
-		return false
+		return client
 	}
-	return faultName.MatchString(c.name) || injectorName.MatchString(c.process) && !c.succeeded
+	namesKey := s.keyed &&
+		slices.ContainsFunc(s.keysChangedBy(c), func(key string) bool { return isUsed[key] })
+	switch isFault := faultName.MatchString(c.name); {
+	case isFault && !namesKey:
+		return injector
+	case isFault, !c.succeeded, injectorName.MatchString(c.process) && !namesKey:
+		return doubtful
+	}
+	return client
+}
+
+// readWithoutFaults reads the calls, except for those of the processes that only inject faults.
+func (h *History) readWithoutFaults(calls []jepsenCall, s valueShape) error {
+	roles := rolesOf(calls, s)
+	has := func(r role) bool {
+		return slices.ContainsFunc(calls, func(c jepsenCall) bool { return roles[c.process] == r })
+	}
+	if !has(injector) && !has(doubtful) {
+		return h.readCalls(calls, s)
+	}
+	readFrom := func(least role) (*History, error) {
+		isFault := func(c jepsenCall) bool { return roles[c.process] < least }
+		kept, part := slices.DeleteFunc(slices.Clone(calls), isFault), newHistory()
+		part.isJepsen, part.isOfWorkload, part.faults = true, h.isOfWorkload, len(calls)-len(kept)
+		return part, part.readCalls(kept, s)
+	}
+	read, err := readFrom(doubtful)
+	if err != nil {
+		// A later call that does not fit the model suggests that a fault was a request after all.
+		all, allErr := readFrom(injector)
+		if allErr != nil || all.validate() != nil {
+			return err
+		}
+		read = all
+	}
+	*h = *read
+	if has(doubtful) && !h.isOfWorkload {
+		if clients, err := readFrom(client); err == nil && clients.validate() == nil {
+			h.clientsOnly = clients
+		}
+	}
+	return nil
 }

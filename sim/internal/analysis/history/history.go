@@ -42,13 +42,15 @@ type History struct {
 	numbers   map[string]uint32 // client numbers by name
 
 	isJepsen, isOfWorkload bool
-	faults                 int    // see [History.dropFaults]
+	faults                 int    // see [History.readWithoutFaults]
 	firstLimit             string // says why the first request was left out
 	// unkeyedLine is the first line without a key in a history whose other values look like they
 	// have one, or 0.
 	unkeyedLine int
 	// unsupported is the error for the first operation that has no model, if there is one.
 	unsupported error
+	// clientsOnly is the history without its [doubtful] processes, or nil.
+	clientsOnly *History
 }
 
 // A position locates a request in its file, and holds what a [record.Operation] cannot.
@@ -126,6 +128,9 @@ func isJepsenJSON(objects iter.Seq2[edn.Value, error]) bool {
 // Otherwise it is used verbatim, because shells strip quotes. It applies to lists only if it is an
 // array.
 func (h *History) SetInitialValue(value string) {
+	if h.clientsOnly != nil {
+		h.clientsOnly.SetInitialValue(value)
+	}
 	v, err := edn.JSON(value, 1)
 	if err != nil || !json.Valid([]byte(value)) {
 		v = edn.Value{Kind: edn.String, Text: value}
@@ -142,6 +147,9 @@ func (h *History) SetInitialValue(value string) {
 
 // IgnoreNil treats every read of nil as having an unknown outcome.
 func (h *History) IgnoreNil() {
+	if h.clientsOnly != nil {
+		h.clientsOnly.IgnoreNil()
+	}
 	for i := range h.Requests {
 		if o := &h.Requests[i]; h.positions[o.Number-1].readsNil {
 			o.Outcome = record.Unknown
@@ -196,7 +204,7 @@ func plainText(v *edn.Value) string {
 func (h *History) validate() error {
 	answered := func(o record.Operation) bool { return o.Outcome.Answered() }
 	switch {
-	case slices.ContainsFunc(h.Requests, answered):
+	case slices.ContainsFunc(h.Requests, answered), h.clientsOnly != nil:
 		return nil
 	case h.unsupported != nil:
 		return h.unsupported

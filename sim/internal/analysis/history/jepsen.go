@@ -35,7 +35,6 @@ func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 	if err != nil {
 		return err
 	}
-	calls = h.dropFaults(calls)
 	h.dropKeylessSynonyms(calls)
 	if err = moveKeysToValues(calls); err == nil && h.isOfWorkload {
 		err = checkStrictly(calls)
@@ -43,7 +42,11 @@ func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 	if err != nil {
 		return err
 	}
-	s := shapeOf(calls)
+	return h.readWithoutFaults(calls, shapeOf(calls))
+}
+
+// readCalls adds the requests of the calls to h. It modifies the calls.
+func (h *History) readCalls(calls []jepsenCall, s valueShape) error {
 	if slices.ContainsFunc(calls, hasKey) && !s.keyed {
 		h.unkeyedLine = calls[slices.IndexFunc(calls, lacksKey)].pos.invokeLine
 	}
@@ -139,7 +142,7 @@ func hidesOperations(op *edn.Value) bool {
 
 // isNemesis reports whether op reports a fault instead of a request. Jepsen numbers its clients,
 // and the process of its faults is :nemesis. Any other named process counts as a client once it
-// invokes something, or if it names a function with a model; but see [History.dropFaults].
+// invokes something, or if it names a function with a model; but see [rolesOf].
 func isNemesis(op *edn.Value, hasOpenCall bool) bool {
 	process := plainText(op.Get("process"))
 	if isNumber(process) {

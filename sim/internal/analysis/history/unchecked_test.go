@@ -86,7 +86,21 @@ func TestUnusualHistories(t *testing.T) {
 		{writes + `"process":"default" incr [1,1] info; ` + stale, "", Undecided, 2, 1},
 		{writes + `"process":"c1" kill [1] info; "process":"c1" ` + stale, "", Undecided, 2, 1},
 		{writes + `kill [1] info; ` + stale, "", Undecided, 2, 1},
-		{`"process":"admin" wobble null info; write 1`, "", Invalid, 0, 0},
+		{`"process":"admin" wobble null; write 1`, "", Invalid, 0, 0},
+		{`"process":"admin" wobble null info; write 1`, "", Linearizable, 1, 0},
+		{writes + `"process":"chaos" expire [1,null] info; ` + stale, "", Undecided, 2, 1},
+		{writes + `"process":"chaos" kill [1]; ` + stale, "", Undecided, 2, 1},
+		{writes + `"process":"chaos","key":1 kill null; ` + stale, "", Undecided, 2, 1},
+		{writes + `"process":"chaos" kill [2]; ` + stale, "", Violated, 1, 0},
+		{writes + `"process":"chaos" incr [1,1]; ` + fresh, "", Undecided, 2, 1},
+		{`write 1; "process":"admin" kill-session null; read null ok null`, "", Undecided, 2, 1},
+		{`write 1; "process":-1 incr 1 info; read null ok 2`, "", Undecided, 2, 1},
+		{`write 1; "process":"chaos" kill null; write 2 ok 3`, "", Undecided, 2, 1},
+		{`write 1; read null ok 2; "process":"chaos" wobble null`, "", Violated, 1, 0},
+		{`"process":"chaos" corrupt-file "n1"; write 1; read null ok 2`, "", Violated, 1, 0},
+		{`"process":"chaos" wobble null; write 1; read null ok 2`, "", Undecided, 3, 2},
+		{`"process":"chaos" wobble null; read null ok 2`, "2", Linearizable, 1, 0},
+		{`"process":"chaos" wobble null; write 1; read null ok null`, "-nil-unknown", Linearizable, 1, 0},
 		// The field key, and the spellings get and put.
 		{writes + `get [1,null] ok [1,7]`, "", Violated, 0, 0},
 		{`put [1,7]; put [1,8]; ` + stale, "", Violated, 0, 0},
@@ -142,7 +156,7 @@ func TestUnusualHistories(t *testing.T) {
 
 func TestAStringMaySpanLines(t *testing.T) {
 	const write = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n"
-	for rest, isValid := range map[string]bool{"{:exit 1}": true, `{:err \"a\"}`: true, write: false} {
+	for rest, isValid := range map[string]bool{"{:process 12 :exit 1}": true, `{:err \"a\"}`: true, write: false} {
 		_, err := Read([]byte("{:process :nemesis :type :info :f :kill :value \"failed:\n" + rest + "\"}\n" + write))
 		if (err == nil) != isValid {
 			t.Errorf("a string with the line %q: got the error %v", rest, err)

@@ -88,6 +88,11 @@ func (h *History) Verdict() *Verdict {
 	case len(v.Undecided) > 0 || v.LeftOut > 0 || h.lacksReads():
 		v.Status = Undecided
 	}
+	if v.Status == Undecided && h.clientsOnly != nil {
+		if without := h.clientsOnly.Verdict(); without.Status == Linearizable {
+			return without
+		}
+	}
 	return v
 }
 
@@ -142,6 +147,9 @@ func (v *Verdict) Write(w io.Writer, file string, width int) error {
 	}
 	if v.Unchecked > 0 {
 		entry("unchecked", "%s", v.history.Unchecked())
+	}
+	if v.Status == Undecided && v.LeftOut > 0 && v.history.clientsOnly != nil {
+		entry("hint", "if a process only injects faults, put nemesis in its name")
 	}
 	r := &v.Requests
 	entry("requests",

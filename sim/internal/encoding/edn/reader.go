@@ -245,7 +245,8 @@ var mapOnNewLine = regexp.MustCompile(`\n\s*(#[\w.]+)?\{:`)
 // hidesOperation reports whether the source of a string runs from one operation of a history into
 // another. It then lacks its closing quote, and has ended at the next opening one.
 func hidesOperation(source string) bool {
-	return strings.Contains(source, ":process") && mapOnNewLine.MatchString(source)
+	return strings.Contains(source, ":process") && strings.Contains(source, ":type") &&
+		mapOnNewLine.MatchString(source)
 }
 
 func (r *reader) readString() (Value, error) {
