@@ -1,5 +1,7 @@
 package command
 
+import "errors"
+
 // explainOptions holds the flags of sim explain.
 type explainOptions struct {
 	scenarioOptions
@@ -17,7 +19,7 @@ func (o *explainOptions) flags() []flagDefinition {
 func (o *explainOptions) run(sh *shell, operands []string) (int, error) {
 	o.useOperand(operands)
 	resolved, err := o.load(sh)
-	if err != nil {
+	if err != nil && !errors.Is(err, errTooLarge) {
 		return exitInvalid, err
 	}
 	_, err = sh.stdout.Write(resolved.Explain())

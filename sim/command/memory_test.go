@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/system/sysinfo"
 )
 
 // TestLargeValuesTakeLittleMemory checks that equal values are shared, and that those which cannot
@@ -15,13 +17,18 @@ func TestLargeValuesTakeLittleMemory(t *testing.T) {
 		return
 	}
 	debug.SetMemoryLimit(300 << 20)
+	sysinfo.HardMemoryLimit = func() uint64 { return 3 << 30 }
 	t.Chdir(t.TempDir())
 	for _, c := range []struct {
 		line             string
 		writes, distinct int
 		code             int
 	}{
-		{"explain big.toml", 60, 1, exitPass},
+		{"explain big.toml", 1000, 1, exitPass},
+		{"explain big.toml", 16, 16, exitPass},
+		{"explain big.toml", 1000, 1000, exitInvalid},
+		{"big.toml@1 -q -set duration=900ms", 1000, 1, exitInvalid},
+		{"sweep big.toml", 1000, 1, exitInvalid},
 		{"big.toml@1", 1000, 1, exitInvalid},
 		{"sweep big.toml -set num_nodes=5", 1000, 1000, exitInvalid},
 	} {

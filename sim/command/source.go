@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/system/sysinfo"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -267,6 +269,7 @@ func load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
 }
 
 // load is like the function [load], but also prints the warnings that it has not printed before.
+// If the scenario is valid but too large to run, it is returned with [errTooLarge].
 func (sh *shell) load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
 	end := sh.during("building the server")
 	s, err := load(name, set)
@@ -277,7 +280,26 @@ func (sh *shell) load(name string, set []scenario.Assignment) (scenario.Resolved
 			sh.tell("sim: warning: %s", w.String())
 		}
 	}
+	if err == nil {
+		err = checkMemory(s.Scenario)
+	}
 	return s, err
+}
+
+var errTooLarge = errors.New("the scenario is too large to run")
+
+// checkMemory returns [errTooLarge] if not even one copy of each value in the script of s fits
+// in memory. Equal values share their memory in a scenario, but not when it is run and saved.
+func checkMemory(s *scenario.Scenario) error {
+	var size uint64
+	for _, request := range s.Cluster.Client.Script {
+		size += uint64(len(request.Value))
+	}
+	if limit := sysinfo.HardMemoryLimit(); size > limit {
+		return fmt.Errorf("%w: its values total %d MB, but memory is limited to %d MB; use fewer "+
+			"of them, or a smaller size", errTooLarge, size>>20, limit>>20)
+	}
+	return nil
 }
 
 func inputNamed(name string, set []scenario.Assignment) (scenario.Input, error) {

@@ -23,6 +23,7 @@ import (
 	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/space"
+	"raftkv/sim/internal/system/sysinfo"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
@@ -341,7 +342,7 @@ type parseState struct {
 
 // readDocument parses a document into a new in.scenario.
 func (in *parseState) readDocument(r *toml.Reader, root *toml.Node) {
-	r.LimitData(root, longestValue, memoryForData())
+	r.LimitData(root, longestValue, sysinfo.HardMemoryLimit())
 	in.scenario, in.joiners = &Scenario{}, countJoiners(root)
 	in.readNames(root)
 	toml.ReadTable(r, schema, root, in.scenario)

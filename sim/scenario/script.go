@@ -7,7 +7,6 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/system/sysinfo"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -30,10 +29,6 @@ var (
 )
 
 const longestValue = client.MaxValueSize + client.MaxValueSize/4
-
-// memoryForData returns the limit on the total size of a scenario's keys and values. A run holds
-// one copy, and saving it takes another. The minimum makes ordinary scenarios valid everywhere.
-func memoryForData() uint64 { return max(256<<20, sysinfo.MemoryLimit()/2) }
 
 // scriptFields are the keys of a [[workload.script]].
 var scriptFields = slices.Concat([]toml.Field[client.Scripted]{

@@ -66,29 +66,40 @@ func (r *Reader) extend(data string, size int) string {
 		r.extended = map[string]string{}
 	}
 	if had := len(r.extended[data]); had < size {
-		r.extended[data] = data + strings.Repeat(data[len(data)-1:], max(size, 2*had)-len(data))
+		var b strings.Builder
+		length, block := max(size, 2*had), strings.Repeat(data[len(data)-1:], min(size, 4096))
+		b.Grow(length)
+		b.WriteString(data)
+		for b.Len() < length {
+			b.WriteString(block[:min(len(block), length-b.Len())])
+		}
+		r.extended[data] = b.String()
 	}
 	return r.extended[data][:size]
 }
 
-// LimitData reports an error if the sizes in the document's tables of [Data] add up to more than
-// the given bytes of memory. Reading those tables then takes none.
+// LimitData reports an error if the document's distinct tables of [Data] need more than the given
+// bytes of memory. Reading those tables then takes none.
 func (r *Reader) LimitData(root *Node, longest int64, memory uint64) {
-	size := dataSize(root, longest)
+	size := dataSize(root, longest, map[string]int64{})
 	if r.hasTooMuchData = size > memory; r.hasTooMuchData {
-		r.Errorf(root.At, "the keys and values total %d MB, but a run has memory for only "+
+		r.Errorf(root.At, "the distinct keys and values total %d MB, but memory is limited to "+
 			"%d MB; use fewer of them, or a smaller size", size>>20, memory>>20)
 	}
 }
 
-// dataSize returns the sum of the sizes in and below n. Those above longest have their own error.
-func dataSize(n *Node, longest int64) (sum uint64) {
+// dataSize returns the memory that the data in and below n adds to the sizes in seen, and updates
+// those. Sizes above longest have their own error.
+func dataSize(n *Node, longest int64, seen map[string]int64) (sum uint64) {
 	size, _ := n.Value.(int64)
 	if isSize := n.Key == "size" && n.Parent.Child("bytes") != nil; isSize && size <= longest {
-		return uint64(max(0, size))
+		data, _ := n.Parent.Child("bytes").Value.(string)
+		had := seen[data]
+		seen[data] = max(had, size)
+		return uint64(seen[data] - had)
 	}
 	for _, child := range n.Children {
-		sum += dataSize(child, longest)
+		sum += dataSize(child, longest, seen)
 	}
 	return sum
 }

@@ -5,6 +5,7 @@ package sysinfo
 import (
 	"bytes"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"runtime/debug"
@@ -28,11 +29,36 @@ var MemoryLimit = sync.OnceValue(func() uint64 {
 	return limit
 })
 
+// HardMemoryLimit returns a number of bytes that this process certainly cannot allocate more than.
+// Unlike [MemoryLimit], it ignores GOMEMLIMIT and other processes, and includes swap space. It is
+// computed once, and is the largest uint64 on systems other than Linux.
+var HardMemoryLimit = sync.OnceValue(func() uint64 { return hardLimit(os.DirFS("/")) })
+
+func hardLimit(root fs.FS) uint64 {
+	least := uint64(math.MaxUint64)
+	info := read(root, "proc/meminfo")
+	swap, _ := numberAfter(info, "SwapTotal:")
+	allow := func(limit uint64, known bool) {
+		if known {
+			least = min(least, limit+swap<<10)
+		}
+	}
+	kilobytes, known := numberAfter(info, "MemTotal:")
+	allow(kilobytes<<10, known)
+	cgroupLimits(root, allow)
+	if space, isLimited := freeAddressSpace(root); isLimited {
+		held, _ := MemoryUsage()
+		least = min(least, space+held+arena) // the heap has already reserved some space
+	}
+	return least
+}
+
+const arena = 64 << 20 // the unit in which the Go heap reserves address space
+
 // usableMemory returns the amount of memory that can be used within the given free address space.
 // It subtracts one Go heap arena and halves the rest, because address space is never released and a
 // growing table needs room for both its old and its new copy.
 func usableMemory(space uint64) uint64 {
-	const arena = 64 << 20
 	return (space - min(space, arena)) / 2
 }
 
@@ -44,18 +70,31 @@ func linuxLimit(root fs.FS) (least uint64) {
 			least = max(limit, 1)
 		}
 	}
-	read := func(name string) []byte {
-		text, _ := fs.ReadFile(root, name)
-		return text
-	}
-	if kilobytes, known := numberAfter(read("proc/meminfo"), "MemAvailable:"); known {
+	if kilobytes, known := numberAfter(read(root, "proc/meminfo"), "MemAvailable:"); known {
 		allow(kilobytes<<10, true)
 	}
-	if limit, isLimited := numberAfter(read("proc/self/limits"), "Max address space"); isLimited {
-		pages, _ := numberAfter(read("proc/self/statm"), "")
-		allow(usableMemory(limit-min(limit, pages*uint64(os.Getpagesize()))), true)
+	if space, isLimited := freeAddressSpace(root); isLimited {
+		allow(usableMemory(space), true)
 	}
-	for line := range strings.Lines(string(read("proc/self/cgroup"))) {
+	cgroupLimits(root, allow)
+	return least
+}
+
+func read(root fs.FS, name string) []byte {
+	text, _ := fs.ReadFile(root, name)
+	return text
+}
+
+// freeAddressSpace returns the number of bytes that remain of ulimit -v.
+func freeAddressSpace(root fs.FS) (space uint64, isLimited bool) {
+	limit, isLimited := numberAfter(read(root, "proc/self/limits"), "Max address space")
+	pages, _ := numberAfter(read(root, "proc/self/statm"), "")
+	return limit - min(limit, pages*uint64(os.Getpagesize())), isLimited
+}
+
+// cgroupLimits calls allow with the memory limit of each cgroup that contains this process.
+func cgroupLimits(root fs.FS, allow func(limit uint64, known bool)) {
+	for line := range strings.Lines(string(read(root, "proc/self/cgroup"))) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		if len(parts) < 3 {
 			continue
@@ -70,13 +109,12 @@ func linuxLimit(root fs.FS) (least uint64) {
 		// A cgroup's limit applies to all its descendants. A container sees only part of the
 		// hierarchy.
 		for group := path.Join("/", parts[2]); ; group = path.Dir(group) {
-			allow(numberAfter(read(path.Join(dir, group, file)), ""))
+			allow(numberAfter(read(root, path.Join(dir, group, file)), ""))
 			if group == "/" {
 				break
 			}
 		}
 	}
-	return least
 }
 
 // numberAfter parses the number that follows the first occurrence of label in text.

@@ -52,3 +52,20 @@ func TestTaken(t *testing.T) {
 		t.Errorf("%d bytes are taken, and %d are in use", all, inUse)
 	}
 }
+
+func TestHardLimit(t *testing.T) {
+	root := fstest.MapFS{"proc/self/cgroup": {Data: []byte("0::/\n")}}
+	for _, c := range []struct {
+		file, text string
+		gigabytes  uint64
+	}{
+		{"proc/meminfo", "MemTotal: 8388608 kB\nMemAvailable: 1 kB\nSwapTotal: 1048576 kB", 9},
+		{"sys/fs/cgroup/memory.max", "4294967296", 5},
+		{"proc/self/limits", "Max address space 2147483648", 2},
+	} {
+		root[c.file] = &fstest.MapFile{Data: []byte(c.text)}
+		if got := hardLimit(root) >> 30; got != c.gigabytes {
+			t.Errorf("with %s: got %d GB, want %d", c.file, got, c.gigabytes)
+		}
+	}
+}
