@@ -187,12 +187,12 @@ type runnable interface {
 // code.
 func (w *campaignRunner) runCampaign(sh *shell, c runnable, lines *campaign.Lines, p progress,
 	report func() int) (code int, err error) {
+	if err := w.addFingerprint(lines.Plan()); err != nil { // first, so that it uses no budget
+		return exitInvalid, err
+	}
 	stop := newStopContext(w.budget)
 	defer stop.release()
 	defer sh.watchBudget(w.budget)()
-	if err := w.addFingerprint(lines.Plan()); err != nil {
-		return exitInvalid, err
-	}
 	if err := lines.Open(w.jsonl, w.resume); err != nil {
 		return exitInvalid, err
 	}
