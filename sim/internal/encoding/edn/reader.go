@@ -245,8 +245,13 @@ var mapOnNewLine = regexp.MustCompile(`\n\s*(#[\w.]+)?\{:`)
 // hidesOperation reports whether the source of a string runs from one operation of a history into
 // another. It then lacks its closing quote, and has ended at the next opening one.
 func hidesOperation(source string) bool {
-	return strings.Contains(source, ":process") && strings.Contains(source, ":type") &&
-		mapOnNewLine.MatchString(source)
+	at := mapOnNewLine.FindStringIndex(source)
+	if at == nil {
+		return false
+	}
+	maps := source[at[0]:]
+	endsInMap := strings.Count(maps, "{") > strings.Count(maps, "}")
+	return endsInMap || strings.Contains(source, ":process") && strings.Contains(source, ":type")
 }
 
 func (r *reader) readString() (Value, error) {
