@@ -3,7 +3,7 @@ package raft
 import "fmt"
 
 // With FollowerReads, followers and learners serve reads too (thesis §6.4). A follower asks its
-// leader for a read index. The leader confirms its commitIndex as for a read of its own (steps 1 to
+// leader for a read index. The leader confirms its commitIndex as for any other read (steps 1 to
 // 3, in reads.go). The follower then waits for that entry, and answers (steps 4 and 5).
 //
 // Any leader's index will do if the follower asked for it after the read arrived. So a read keeps

@@ -5,7 +5,8 @@ package raft
 // of heartbeats after that. Once a majority has responded, the read may be
 // answered from everything that was committed when the round began.
 //
-// One round is in flight at a time. Reads that arrive in the meantime wait for the next.
+// One round is in flight at a time. Reads that arrive in the meantime wait for the next. A follower
+// uses only accepted and answered: see follower_reads.go.
 type reads struct {
 	accepted uint64 // the number of the last read since the server started
 	answered uint64 // the last one that was answered or dropped

@@ -6,8 +6,8 @@ import (
 )
 
 // An availabilityChecker checks three rules of raftkv/raft whose violation only causes needless
-// elections or delays commits: FollowerWaits, PreVoteUpToDate, and LearnerCaughtUp. Each is a check
-// of its own, so that a variant of Raft can turn it off and keep the rules of safety.
+// elections or delays commits: FollowerWaits, PreVoteUpToDate, and LearnerCaughtUp. They are
+// separate checks, so that a variant of Raft can disable one and keep the safety checks.
 type availabilityChecker struct {
 	family
 	stickiness *stickinessChecker // knows when each server last heard from a leader
