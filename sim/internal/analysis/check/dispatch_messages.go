@@ -33,7 +33,7 @@ func (c *Checker) ObserveDelivered(r *record.Record) {
 		if r.Term < s.term && r.Term == s.fromLeader.term && c.view.isOtherRaft() {
 			s.fromLeader.reject() // whenever it responds, it must reject this term
 		}
-		if r.Term == s.fromLeader.term && !c.view.anyRaft && !s.logUnknown && r.Index > s.last() {
+		if r.Index > s.last() && r.Term == s.fromLeader.term && !c.view.anyRaft && !s.logUnknown {
 			s.fromLeader.reject() // raftkv/raft may buffer the request, but it verifies no entry
 		}
 		c.catchUp.onRequestDelivered(r)

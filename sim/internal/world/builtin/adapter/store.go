@@ -36,14 +36,15 @@ func (s *store) Read(encoded string) Result { return resultOf(s.Store.Read(encod
 
 // A Result is a [kv.Result]. A test checks that it has all fields, and that they are copied.
 type Result struct {
+	// The small fields are adjacent, so that the compiler can keep a Result in registers.
 	Status      Status
-	Value       string
 	Repeated    bool
+	Value       string
 	SessionBase uint64
 }
 
 func resultOf(r kv.Result) Result {
-	return Result{Status(r.Status), r.Value, r.Repeated, r.SessionBase}
+	return Result{Status(r.Status), r.Repeated, r.Value, r.SessionBase}
 }
 
 func kvResult(r Result) kv.Result {
