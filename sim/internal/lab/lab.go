@@ -57,6 +57,7 @@ type Lab struct {
 	hash        trace.Hash
 	load        loadTracker
 	meter       metrics.Meter
+	isMetered   bool            // the meter observes this run
 	unmetered   uint64          // bit set of the record kinds that the meter does not need
 	costs       *cost.Meter     // nil unless the scenario sets expect.max_cost
 	scripts     scriptHistories // nil unless a scripted request has an expectation
@@ -93,6 +94,9 @@ type Unread struct {
 	Marks bool
 	// Patterns skips [Result.Patterns], but not the marks.
 	Patterns bool
+	// Numbers skips the hints, [Result.Numbers], and [Result.Unavailable], unless the scenario sets
+	// expect.max_unavailable, expect.max_stale, or expect.min_margin.
+	Numbers bool
 	// Identity skips the repetitions that tell the failures of whole servers apart, so that
 	// [Result.Identity] is only the symptom. An entry of known_failures may then not match.
 	Identity bool
@@ -172,6 +176,7 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 		l.sink = l.scripts.observeBefore(l.sink)
 	}
 	l.singleMarks = l.Unread.Marks && len(s.Expect.AtLeast)+len(s.Expect.AtMost) == 0
+	l.isMetered = !l.Unread.Numbers || needsNumbers(&s.Expect)
 }
 
 // resetUnobserved resets the world for a run that no checker observes.
@@ -203,7 +208,9 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 		l.world.WatchElectionTimers(l.reportTimer)
 	}
 	l.meter.StaleReads, l.unmetered = l.world.StaleReads(), frequentKinds
-	if l.meter.StaleReads {
+	if !l.isMetered {
+		l.unmetered |= progressKinds
+	} else if l.meter.StaleReads {
 		l.unmetered = 0
 	}
 	if !l.Blind {
@@ -314,16 +321,19 @@ func (l *Lab) analyze(records []record.Record) {
 // analyzeStateless is like analyze, but counts only single-record coverage points.
 func (l *Lab) analyzeStateless(records []record.Record) {
 	for i := range records {
-		switch r := &records[i]; r.Kind {
-		case record.Sent:
+		switch r := &records[i]; {
+		case r.Kind == record.Sent:
 			l.marks.CountKind(record.Sent)
 			l.checker.ObserveSent(r)
-		case record.Delivered:
+		case r.Kind == record.Delivered:
 			l.marks.CountKind(record.Delivered)
 			l.checker.ObserveDelivered(r)
+		case l.unmetered>>(r.Kind%64)&1 == 1:
+			l.marks.CountKind(r.Kind)
+			l.checker.ObserveOther(r)
 		default:
 			l.checker.ObserveOther(r)
-			if l.unmetered>>(r.Kind%64)&1 == 1 || l.meter.ObserveProgress(r) {
+			if l.meter.ObserveProgress(r) {
 				l.marks.CountKind(r.Kind)
 			} else {
 				l.marks.CountStateless(r)
@@ -338,10 +348,15 @@ func (l *Lab) analyzeStateless(records []record.Record) {
 const frequentKinds = 1<<record.Sent | 1<<record.Delivered | 1<<record.TimerFired | 1<<record.Held |
 	1<<record.Written | 1<<record.Persisted | 1<<record.Applied
 
+// progressKinds is a bit set of the record kinds that [metrics.Meter.ObserveProgress] processes.
+const progressKinds = 1<<record.Appended | 1<<record.Recovered | 1<<record.Committed
+
 // measure passes r to the meter, and saves what the result needs to know about requests, faults,
 // and failed disks.
 func (l *Lab) measure(r *record.Record) {
-	l.meter.Observe(r)
+	if l.isMetered {
+		l.meter.Observe(r)
+	}
 	switch r.Kind {
 	case record.Invoked, record.Returned:
 		l.load.observe(r)

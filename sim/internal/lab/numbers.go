@@ -11,13 +11,19 @@ import (
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
+	"raftkv/sim/scenario"
 )
+
+// needsNumbers reports whether the verdict of a run depends on its metrics.
+func needsNumbers(e *scenario.Expect) bool {
+	return e.MaxUnavailable != 0 || e.MaxStale != 0 || e.MinMargin != nil
+}
 
 // addMetrics adds the latency, throughput, and unavailability of the run to r.
 func (l *Lab) addMetrics(r *Result) {
 	outages := l.world.Outages(l.meter.LackedLeader)
 	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)
-	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, outages), l.world.SentBytes()
+	r.Numbers = l.meter.Numbers(l.last.At, outages)
 	r.stoppage, r.leaderlessCommits = l.meter.Stoppage(), l.meter.LeaderlessCommits()
 	r.regions = l.meter.Regions(func(client uint32) uint32 { return world.Unsent(l.world, client) })
 	if len(l.faults) > 0 && len(r.Numbers.Leaderless) <= 1 {

@@ -232,9 +232,11 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Patterns:  append([]coverage.Pattern(nil), l.patterns.List()...),
 		Violation: l.explainer.mainViolation(&l.checker), Violations: l.checker.Violations(),
 		Excused: l.checker.Excuses(), Searched: l.checker.Searched(),
-		Exempt: l.exemptions(),
+		Exempt: l.exemptions(), SentBytes: l.world.SentBytes(),
 	}
-	l.addMetrics(&r)
+	if l.isMetered {
+		l.addMetrics(&r)
+	}
 	r.Ops.Total = world.Requests(l.world)
 	r.Ops.Pending = r.Ops.Total - r.Ops.OK - r.Ops.Error - r.Ops.Refused - r.Ops.Unknown
 	checks := check.Checks()
@@ -271,7 +273,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	}
 	l.checkCompleteRun(s, &r)
 	r.Status = status(&s.Expect, &r)
-	if !l.Unread.Marks {
+	if !l.Unread.Marks && l.isMetered {
 		r.Hints = l.explainer.hints(l, s, &r)
 	}
 	if r.Violation == nil {

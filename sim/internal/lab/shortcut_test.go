@@ -1,12 +1,14 @@
 package lab
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/apps/generator"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -38,7 +40,7 @@ func TestQuickPathAgreesWithFull(t *testing.T) {
 		}
 		generators = append(generators, g)
 	}
-	quick, full := Lab{Blind: true, Unread: Unread{Marks: true}}, Lab{Thorough: true}
+	quick, full := Lab{Blind: true, Unread: Unread{Marks: true, Numbers: true}}, Lab{Thorough: true}
 	rapid.Check(t, func(t *rapid.T) {
 		s, _ := generators[rapid.IntRange(0, len(generators)-1).Draw(t, "generator")].Draw(t)
 		for _, c := range check.Checks() {
@@ -53,6 +55,43 @@ func TestQuickPathAgreesWithFull(t *testing.T) {
 				want.Violations)
 		}
 	})
+}
+
+// TestSkippingNumbersChangesNoVerdict checks that a run computes the metrics that an expectation
+// needs, and that the rest of its result does not depend on them.
+func TestSkippingNumbersChangesNoVerdict(t *testing.T) {
+	const crash = `num_nodes = 3
+		fault = [{at = "1s", do = "crash", node = "leader", for = "1s"}]
+		workload = {requests_per_client = 100, think_time = "20ms", keys = ["a"]}
+		`
+	for _, test := range []struct {
+		keys string
+		want Status
+	}{
+		{"", Pass},
+		{`raft.reads = "stale"`, Pass},
+		{`expect.max_unavailable = "1ms"`, Unmet},
+		{`expect.min_margin = 1`, Unmet},
+		{"raft.reads = 'stale'\nexpect.max_stale = '1ns'", Unmet},
+	} {
+		s, err := scenario.Parse("crash.toml", []byte(crash+test.keys))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, unread := range []Unread{{}, {Marks: true}} {
+			want := (&Lab{Unread: unread}).Run(s, 1, nil)
+			if test.want == Pass {
+				want.Numbers, want.Unavailable, want.UnavailableFrom = metrics.Numbers{}, 0, 0
+				want.stoppage, want.usualResponse, want.regions = metrics.Stoppage{}, 0, nil
+				want.Hints = nil
+			}
+			unread.Numbers = true
+			got := (&Lab{Unread: unread}).Run(s, 1, nil)
+			if got.Status != test.want || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s with %+v:\ngot  %+v\nwant %+v", test.keys, unread, got, want)
+			}
+		}
+	}
 }
 
 // TestLogOrderNeedsNoOtherCheck falsifies what servers have proposed and returned, as broken code

@@ -23,7 +23,7 @@ func (r *Report) Run(o campaign.Options) error {
 			subject, seed := &r.plan.Subjects[at.Major], at.Minor
 			// Guests are always hashed, because they are the likely source of nondeterminism.
 			brief := r.Brief && !failed.Load() && subject.Scenario.Cluster.Server.Protocol == ""
-			sim.Unread = lab.Unread{Hash: brief, Patterns: brief}
+			sim.Unread = lab.Unread{Hash: brief, Patterns: brief, Numbers: brief}
 			sim.Unread.Marks = brief && r.Quiet && len(subject.Scenario.Expect.Sometimes) == 0
 			result := subject.run(sim, seed)
 			if brief && result.Status != lab.Pass { // Report.Rerun compares complete results
@@ -32,6 +32,7 @@ func (r *Report) Run(o campaign.Options) error {
 				again := subject.run(sim, seed)
 				result.Hash, result.Patterns = again.Hash, again.Patterns
 				result.Marks, result.Hints = again.Marks, again.Hints
+				result.Numbers, result.Unavailable = again.Numbers, again.Unavailable
 			}
 			if r.Out == nil && result.Status == lab.Pass {
 				return unnamedLineOf(&result)

@@ -502,9 +502,9 @@ func TestDamagedHeaders(t *testing.T) {
 	}
 }
 
-// TestBriefChangesNoText checks that skipping hashes, patterns, and marks affects neither the text report
-// nor the confirmation of failures. Each sweep starts at another seed, so that each kind of failure
-// is the first one in some sweep.
+// TestBriefChangesNoText checks that skipping hashes, patterns, marks, and metrics affects neither
+// the text report nor the confirmation of failures. Each sweep starts at another seed, so that each
+// kind of failure is the first one in some sweep.
 func TestBriefChangesNoText(t *testing.T) {
 	for n := range 40 {
 		first, quiet := 1+n/2, n%2 == 1
