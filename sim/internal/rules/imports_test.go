@@ -46,6 +46,9 @@ var importRules = []importRule{
 	{"analysis/linearizability", append(ours("analysis/keymodel", "names/operation", "encoding/marker", "text",
 		"names/vocabulary", "sim/record"), porcupine),
 		"it sees only requests and their responses, so it works for the history of any store"},
+	{"analysis/history", ours("analysis/keymodel", "analysis/linearizability", "names/operation", "encoding/edn",
+		"encoding/trace", "text", "names/vocabulary", "vtime", "sim/record"),
+		"the checker imports it, so it too reads only records"},
 	{"testutil/oracle", ours("analysis/keymodel", "names/operation", "vtime", "sim/record"),
 		"tests compare the checker with it, so it must not use the search"},
 	{"testutil/realcluster", nil,
@@ -120,7 +123,7 @@ var restrictedImports = []restrictedImport{
 	{ours("raft", "kv", "sim/guest", "sim/lab", "lab/world", "world/builtin/adapter"), []string{"sim/lab", "sim/trial"},
 		"an edit of raft or kv would recompile it; import an api package or world/builtin"},
 	{ours("analysis/check", "analysis/keymodel", "analysis/linearizability", "analysis/history"), []string{
-		"analysis", "render/export", "wholeserver/postmortem", "wholeserver/goserver", "sim/scenario", "lab", "batch",
+		"render/export", "wholeserver/postmortem", "wholeserver/goserver", "sim/scenario", "lab", "batch",
 		"apps", "operating", "learning", "sim/command", "sim/lab",
 	}, "the simulation shares no code with its checks"},
 	{[]string{rapid}, []string{"apps/generator", "sim/trial"}, "only tests link it"},

@@ -272,6 +272,8 @@ var snippets = []snippet{
 	{"imports", "sim/internal/lab/a.go", `import _ "example.com/new"`, "add the module to the table"},
 	{"imports", "sim/internal/lab/a.go", `import _ "raftkv/raft"`, "would recompile it"},
 	{"imports", "sim/internal/world/server/a.go", `import _ "raftkv/sim/internal/analysis/keymodel"`, "shares no code"},
+	{"imports", "sim/internal/analysis/coverage/a.go", `import _ "raftkv/sim/internal/analysis/check"`, "shares no"},
+	{"imports", "sim/internal/analysis/history/a.go", `import _ "raftkv/kv/api"`, "the checker imports it"},
 	{"imports", "scenarios/a.go", `import _ "embed"`, ""},
 	{"imports", "scenarios/a.go", `import _ "strings"`, "scenarios may not import strings"},
 	{"imports", "sim/a.go", `import _ "raftkv/sim/internal/world"`, "sim may not import raftkv/sim/internal/world"},
