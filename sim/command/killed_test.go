@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -80,7 +81,9 @@ func TestKilled(t *testing.T) {
 				command.Wait()
 				after := hashEntries(t, dir)
 				for item := range before {
-					if after[item] == "" {
+					// Only Linux exchanges two directories atomically. Elsewhere the old one may wait in a draft.
+					aside, _ := filepath.Glob(filepath.Join(filepath.Dir(item), ".*", "before", filepath.Base(item)))
+					if after[item] == "" && (runtime.GOOS == "linux" || aside == nil) {
 						t.Errorf("sim %s, killed after %v: %s is gone", variants[i%2], delay, item)
 					}
 				}
