@@ -2,8 +2,8 @@
 // cluster, passes the trace records to the checkers, and returns a [Result].
 //
 // Start with [Lab.Run]. [Lab.RunUntil] and [Lab.Walk] stop a run early to inspect its state, and
-// [Verify] checks that a run is deterministic. [Result.Explain] finds out what led to a failure,
-// and [Result.WriteVerdict] and [Result.JSON] format the result.
+// [Verify] checks that a run is deterministic. [Result].Explain finds out what led to a failure,
+// and [Result].WriteVerdict and [Result].JSON format the result.
 //
 // Most types are aliases. Each links to its definition, which documents its fields and methods:
 //
@@ -76,7 +76,7 @@ func (l *Lab) Drawn(s *scenario.Scenario, seed uint64) *scenario.Scenario {
 }
 
 // FaultsAt runs the scenario with the given seed and returns the faults that are active after the
-// given event. For the faults active at the first violation, use [Result.Faults].
+// given event. For the faults active at the first violation, use [Result].Faults.
 func (l *Lab) FaultsAt(s *scenario.Scenario, seed, event uint64) []inspect.Fault {
 	return l.inner().FaultsAt(s, seed, event)
 }
@@ -114,6 +114,6 @@ func Stuck(s *scenario.Scenario, seed uint64, reason string) Result {
 	return lab.Stuck(s, seed, reason)
 }
 
-// Failed returns a line of JSON in the format of [Result.JSON] for a run that produced no result.
+// Failed returns a line of JSON in the format of [Result].JSON for a run that produced no result.
 // It reports the given status and error.
 func Failed(status Status, err error) []byte { return lab.Failed(status, err) }
