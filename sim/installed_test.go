@@ -64,7 +64,8 @@ func install(t *testing.T) installation {
 		in.env = append(in.env, name+"="+filepath.Join(top, "cache"))
 	}
 	// testdata/script/install.txt compiles those packages without cgo.
-	in.env = append(in.env, "CGO_ENABLED=0", "GOPROXY=off", "XDG_CONFIG_HOME="+os.DevNull)
+	in.env = append(in.env, "CGO_ENABLED=0", "GOPROXY=off", "XDG_CONFIG_HOME="+os.DevNull,
+		"TEST_TELEMETRY_DIR="+os.DevNull)
 	if err := os.Mkdir(in.dir, 0o777); err != nil {
 		t.Fatal(err)
 	}

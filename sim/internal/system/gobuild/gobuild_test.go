@@ -105,7 +105,8 @@ func setHome(t *testing.T, home string) {
 	for _, name := range []string{"HOME", "XDG_CACHE_HOME", "LocalAppData"} {
 		t.Setenv(name, home)
 	}
-	t.Setenv("XDG_CONFIG_HOME", os.DevNull) // the go command writes telemetry there in the background
+	t.Setenv("XDG_CONFIG_HOME", os.DevNull)
+	t.Setenv("TEST_TELEMETRY_DIR", os.DevNull) // the go command writes there in the background
 }
 
 func write(t *testing.T, dir string, files map[string]string) {

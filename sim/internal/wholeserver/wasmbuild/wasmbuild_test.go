@@ -39,7 +39,8 @@ func offline(t *testing.T) {
 	for _, name := range []string{"XDG_CACHE_HOME", "HOME", "LocalAppData"} {
 		t.Setenv(name, t.TempDir())
 	}
-	t.Setenv("XDG_CONFIG_HOME", os.DevNull) // the go command writes telemetry there in the background
+	t.Setenv("XDG_CONFIG_HOME", os.DevNull)
+	t.Setenv("TEST_TELEMETRY_DIR", os.DevNull) // the go command writes there in the background
 	t.Setenv("GOPROXY", "off")
 	t.Setenv("GONOSUMDB", "*")
 }
