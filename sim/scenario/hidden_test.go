@@ -84,6 +84,20 @@ func TestAnAssignmentMakesValuesFit(t *testing.T) {
 	}
 }
 
+// TestAReplacedFaultExtendsTheRun checks that a fault after the default duration is valid even if an
+// assignment replaces it.
+func TestAReplacedFaultExtendsTheRun(t *testing.T) {
+	const late = "fault = [{at = '90s', do = 'heal'}]\nnemesis.start = '80s'"
+	for _, set := range []string{"fault=[{at = '85s', do = 'heal'}]", "fault[0].at=85s", "nemesis={}"} {
+		if _, err := read(t, late, set); err != nil {
+			t.Errorf("-set %s: %v", set, err)
+		}
+	}
+	if _, err := read(t, late, "fault=[]"); err == nil || !strings.Contains(err.Error(), "nemesis.start") {
+		t.Errorf("-set fault=[]: got %v, want an error in nemesis.start", err)
+	}
+}
+
 // replacements returns a valid assignment for every top-level key and table.
 func replacements() (set []Assignment) {
 	values := map[string]string{

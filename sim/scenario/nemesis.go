@@ -88,7 +88,7 @@ func nemesisField() toml.Field[Scenario] {
 // checkPlan rejects a nemesis that would never inject a fault, would inject faults with no time
 // between them, or would make leases unsafe.
 func checkPlan(r *toml.Reader, n *toml.Node, p *fault.Plan) {
-	end := stateOf(r).scenario.Cluster.Duration
+	end := endOfRun(r)
 	if start := n.Child("start"); start != nil && end != 0 && p.Start >= vtime.Time(end) {
 		r.Refuse(start, "a time before the end of the run (duration = %s)", end)
 	}

@@ -338,12 +338,14 @@ type parseState struct {
 	claims       *claims.Server                     // see outsiders
 
 	isClientCountInvalid bool // see clientCount
+	hasDuration          bool // see endOfRun
 }
 
 // readDocument parses a document into a new in.scenario.
 func (in *parseState) readDocument(r *toml.Reader, root *toml.Node) {
 	r.LimitData(root, longestValue, sysinfo.HardMemoryLimit())
 	in.scenario, in.joiners = &Scenario{}, countJoiners(root)
+	in.hasDuration = root.Child("duration") != nil
 	in.readNames(root)
 	toml.ReadTable(r, schema, root, in.scenario)
 }

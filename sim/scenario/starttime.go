@@ -59,9 +59,17 @@ func orRandom(
 	return f
 }
 
+// endOfRun returns the duration of the run, or 0 if it is invalid or [fitDuration] may extend it.
+func endOfRun(r *toml.Reader) vtime.Duration {
+	if in := stateOf(r); in.hasDuration || !r.SkipCrossChecks {
+		return in.scenario.Cluster.Duration
+	}
+	return 0
+}
+
 // checkStartTime rejects a fault that starts, or may start, after the run has ended.
 func checkStartTime(r *toml.Reader, at *toml.Node, f *fault.Fault) {
-	end := stateOf(r).scenario.Cluster.Duration
+	end := endOfRun(r)
 	_, latest := f.AtWithin.Bounds()
 	switch drawn := vtime.Duration(latest); {
 	case at == nil || end == 0:
