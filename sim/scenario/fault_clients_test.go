@@ -58,6 +58,7 @@ func TestGroupsWithClients(t *testing.T) {
 func TestWarningsOfWhatCannotApply(t *testing.T) {
 	const (
 		steps     = "step = [{do = 'timeout', node = 'n1'}]\n"
+		late      = "workload.script = [{at = '90s', client = 'c1', get = 'x'}, {at = '91s', client = 'c1', get = 'x'}]\n"
 		duplicate = "fault = [{at = '1s', do = 'duplicate', rate = 0.5, node = 'c1'}]\n"
 	)
 	for file, want := range map[string]int{
@@ -78,6 +79,11 @@ func TestWarningsOfWhatCannotApply(t *testing.T) {
 		"expect.max_unavailable = '1s'\nnum_clients = 0":                        1,
 		"expect.max_change_time = '1s'":                                         1,
 		"expect.max_change_time = '1s'\nfault = [{at = '1s', do = 'add_node'}]": 0,
+
+		late:                       1,
+		late + "duration = '100s'": 0,
+		late + "fault = [{at = '70s', do = 'heal'}]": 0,
+		scenario.VersionLine() + late:                0,
 
 		duplicate:                             1,
 		duplicate + "workload.retry = '50ms'": 0,

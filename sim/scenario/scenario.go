@@ -285,6 +285,7 @@ func warnOfIneffectiveKeys(r *toml.Reader, root *toml.Node, s *Scenario) {
 	warnOfLostCopies(r, root, s)
 	warnOfUnusedFollowers(r, root, s)
 	warnOfUnreadSettings(r, root, s)
+	warnOfLateRequest(r, root, s)
 }
 
 // removeBugTable removes the [bug] table of a file in testdata/zoo. It describes the injected bug

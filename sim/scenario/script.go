@@ -153,6 +153,19 @@ func checkSupported(r *toml.Reader, n *toml.Node, a record.Action) {
 	}
 }
 
+// warnOfLateRequest warns of the first scripted request that is due after the clients have stopped.
+func warnOfLateRequest(r *toml.Reader, root *toml.Node, s *Scenario) {
+	end := s.Cluster.Duration
+	isLate := func(request client.Scripted) bool { return request.At > vtime.Time(end) }
+	i := slices.IndexFunc(s.Cluster.Client.Script, isLate)
+	if i < 0 || s.generate {
+		return
+	}
+	if n := nodeAt(root, "workload.script").Children[i]; isChosen(r, root, n) {
+		r.Warnf(n.At, "this request is never sent (the load ends at duration = %s)", end)
+	}
+}
+
 // clientName parses a client name such as "c1".
 var clientName = toml.ValueKind[uint32]{
 	Form: toml.Form{Want: `a client such as "c1"`, Example: `"c1"`,
