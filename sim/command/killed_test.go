@@ -81,7 +81,8 @@ func TestKilled(t *testing.T) {
 				command.Wait()
 				after := hashEntries(t, dir)
 				for item := range before {
-					// Only Linux exchanges two directories atomically. Elsewhere the old one may wait in a draft.
+					// Only Linux exchanges two directories atomically. On other systems, the old one
+					// may have been moved into the temporary directory of its replacement.
 					aside, _ := filepath.Glob(filepath.Join(filepath.Dir(item), ".*", "before", filepath.Base(item)))
 					if after[item] == "" && (runtime.GOOS == "linux" || aside == nil) {
 						t.Errorf("sim %s, killed after %v: %s is gone", variants[i%2], delay, item)

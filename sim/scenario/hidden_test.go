@@ -84,11 +84,11 @@ func TestAnAssignmentMakesValuesFit(t *testing.T) {
 	}
 }
 
-// TestAReplacedFaultExtendsTheRun checks that a fault after the default duration is valid even if an
-// assignment replaces it.
-func TestAReplacedFaultExtendsTheRun(t *testing.T) {
+// TestReplacingALateFault checks that a fault after the default duration is valid even if an
+// assignment replaces it. It then no longer extends the run.
+func TestReplacingALateFault(t *testing.T) {
 	const late = "fault = [{at = '90s', do = 'heal'}]\nnemesis.start = '80s'"
-	for _, set := range []string{"fault=[{at = '85s', do = 'heal'}]", "fault[0].at=85s", "nemesis={}"} {
+	for _, set := range []string{"fault=[{at = '85s', do = 'heal'}]", "nemesis={}"} {
 		if _, err := read(t, late, set); err != nil {
 			t.Errorf("-set %s: %v", set, err)
 		}

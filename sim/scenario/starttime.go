@@ -59,7 +59,8 @@ func orRandom(
 	return f
 }
 
-// endOfRun returns the duration of the run, or 0 if it is invalid or [fitDuration] may extend it.
+// endOfRun returns the duration of the run, or 0 if it is invalid or not yet known. The default is
+// not known while overridden values are checked, because [fitDuration] runs later.
 func endOfRun(r *toml.Reader) vtime.Duration {
 	if in := stateOf(r); in.hasDuration || !r.SkipCrossChecks {
 		return in.scenario.Cluster.Duration

@@ -94,8 +94,9 @@ type Unread struct {
 	Marks bool
 	// Patterns skips [Result.Patterns], but not the marks.
 	Patterns bool
-	// Numbers skips the hints, [Result.Numbers], and [Result.Unavailable], unless the scenario sets
-	// expect.max_unavailable, expect.max_stale, or expect.min_margin.
+	// Numbers skips [Result.Numbers], [Result.Unavailable], [Result.UnavailableFrom], and most
+	// hints. It has no effect if the scenario sets expect.max_unavailable, expect.max_stale, or
+	// expect.min_margin.
 	Numbers bool
 	// Identity skips the repetitions that tell the failures of whole servers apart, so that
 	// [Result.Identity] is only the symptom. An entry of known_failures may then not match.

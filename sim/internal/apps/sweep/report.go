@@ -20,8 +20,8 @@ type Report struct {
 	campaign.Lines
 
 	// Brief lets Run skip trace hashes, coverage patterns, and metrics until a run fails, which
-	// saves a tenth of the work. It must be false for a results file, a JSON report, or a verbose
-	// report.
+	// saves about an eighth of the work. It must be false for a results file, a JSON report, or a
+	// verbose report.
 	Brief bool
 	// Quiet lets a brief sweep also skip the coverage points that no scenario expects. The report
 	// must then be written with [TextOptions].Quiet.
