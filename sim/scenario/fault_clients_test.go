@@ -57,8 +57,9 @@ func TestGroupsWithClients(t *testing.T) {
 
 func TestWarningsOfWhatCannotApply(t *testing.T) {
 	const (
-		steps     = "step = [{do = 'timeout', node = 'n1'}]\n"
-		late      = "workload.script = [{at = '90s', client = 'c1', get = 'x'}, {at = '91s', client = 'c1', get = 'x'}]\n"
+		steps = "step = [{do = 'timeout', node = 'n1'}]\n"
+		late  = "workload.script = [{at = '90s', client = 'c1', get = 'x'}, " +
+			"{at = '91s', client = 'c1', get = 'x'}]\n"
 		duplicate = "fault = [{at = '1s', do = 'duplicate', rate = 0.5, node = 'c1'}]\n"
 	)
 	for file, want := range map[string]int{
@@ -91,6 +92,17 @@ func TestWarningsOfWhatCannotApply(t *testing.T) {
 		s, err := scenario.Read(scenario.Input{Data: []byte(file)})
 		if err != nil || len(toml.WarningsOf(s)) != want {
 			t.Errorf("%s: error %v and warnings %v, want %d", file, err, toml.WarningsOf(s), want)
+		}
+	}
+}
+
+func TestWarningOfAShortenedScript(t *testing.T) {
+	saved := scenario.VersionLine() + "workload.script = [{at = '2s', client = 'c1', get = 'x'}]"
+	for duration, want := range map[string]int{"1s": 1, "2s": 0} {
+		set := []scenario.Assignment{{Key: "duration", Value: duration}}
+		s, err := scenario.Read(scenario.Input{Data: []byte(saved), Set: set})
+		if err != nil || len(toml.WarningsOf(s)) != want {
+			t.Errorf("duration = %s: error %v and warnings %v, want %d", duration, err, toml.WarningsOf(s), want)
 		}
 	}
 }

@@ -161,7 +161,8 @@ func warnOfLateRequest(r *toml.Reader, root *toml.Node, s *Scenario) {
 	if i < 0 || s.generate {
 		return
 	}
-	if n := nodeAt(root, "workload.script").Children[i]; isChosen(r, root, n) {
+	n := nodeAt(root, "workload.script").Children[i]
+	if isChosen(r, root, n) || s.Has("duration") {
 		r.Warnf(n.At, "this request is never sent (the load ends at duration = %s)", end)
 	}
 }
