@@ -68,6 +68,32 @@ func TestOrdinaryLatencyIsNotUnavailability(t *testing.T) {
 	}
 }
 
+func TestUnavailableLineNeedsAnOutage(t *testing.T) {
+	const stalled = `fault=[{at="400ms", do="stall_store", node="n1", for="900ms"}]`
+	const oneWrite = `workload.script=[{at="500ms", client="c1", put="k", value="v"}]`
+	for _, test := range []struct {
+		name  string
+		set   []string
+		waits int // 0 if the line is omitted
+	}{
+		{"outage-between-requests.toml", nil, 0},
+		{"outage-between-requests.toml", []string{oneWrite, stalled}, 1}, // the median is the outage
+		{"no-faults.toml", nil, 0},
+		{"long-cut.toml", nil, 0},
+		{"lease-drift", nil, 0},
+		{"minority-read-stale", nil, 0},
+		{"store-rules", nil, 1},
+		{"figure-8", nil, 2},
+	} {
+		r := runFigure(t, test.name, test.set...)
+		got := r.unavailableText()
+		if r.Unavailable == 0 || (got == "") != (test.waits == 0) || got != "" && r.outage.Waits != test.waits {
+			t.Errorf("%s %q: got %q for %+v, want %d waits", test.name, test.set, got, r.outage, test.waits)
+		}
+		golden.Printf(t, "%s: %q", test.name, got)
+	}
+}
+
 func TestStalledStateMachineIsNotLostQuorum(t *testing.T) {
 	for do, want := range map[string]metrics.Stoppage{"crash": {QuorumLost: true}, "stall_store": {Stalled: true}} {
 		const text = "num_nodes = 3\nfault = [{at = \"50ms\", do = %q, nodes = [\"n1\", \"n2\"], for = \"100ms\"}]"

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -26,13 +27,16 @@ type request struct{ client, operation uint32 }
 
 // An attempt records when a request began and where it was last sent.
 type attempt struct {
-	began startTimes
+	began beginning
 	to    raft.ServerID
 	event uint64 // event that sent it, or 0 if that server will not respond
 }
 
-// startTimes holds the times at which a request was due and was first sent.
-type startTimes struct{ due, sent vtime.Time }
+// A beginning describes how a request began.
+type beginning struct {
+	due, sent vtime.Time
+	isRead    bool
+}
 
 // An idlePeriod is a period in which the leader had no request. The field answered is the time of
 // the next response.
@@ -90,15 +94,15 @@ func (a *idleMeter) markReady(now vtime.Time) {
 
 // observe processes the next record. If r concerns a request, observe returns the start of that
 // request. It does not yet see leader changes at the virtual time of r.
-func (a *idleMeter) observe(r *record.Record) (began startTimes) {
+func (a *idleMeter) observe(r *record.Record) (began beginning) {
 	if r.Kind == record.Crashed {
 		a.open[r.Server], a.crashed[r.Server] = 0, r.Event
-		return startTimes{}
+		return beginning{}
 	}
 	req := request{r.Client, r.Operation}
 	last := a.requests.take(req)
 	if r.Kind == record.Invoked {
-		last = attempt{began: startTimes{DueAt(r), r.At}}
+		last = attempt{began: beginning{DueAt(r), r.At, operation.Of(r.Action).IsRead()}}
 	}
 	switch r.Kind {
 	case record.Invoked, record.Retried:

@@ -19,7 +19,6 @@ type Load struct {
 	ended       int
 	first, last vtime.Time // when the first request was sent, and when the last one ended
 	from        vtime.Time // the start of the window
-	elected     vtime.Time // the time of the last election
 	hasHealed   bool
 	healedAt    vtime.Time
 }
@@ -34,12 +33,7 @@ func (l *Load) Observe(r *record.Record) {
 		if l.Sent++; l.Sent == 1 {
 			l.first, l.from = r.At, r.At
 		}
-		if DueAt(r) < l.elected {
-			// Otherwise, the backlog of an outage would raise the throughput.
-			l.from = min(l.from, DueAt(r))
-		}
-	case record.BecameLeader:
-		l.elected = r.At
+		l.from = min(l.from, DueAt(r)) // otherwise, a backlog would raise the throughput
 	case record.Returned:
 		l.ended, l.last = l.ended+1, r.At
 		if r.Outcome.Answered() && !l.hasHealed {
@@ -49,12 +43,13 @@ func (l *Load) Observe(r *record.Record) {
 		l.hasHealed, l.healedAt = true, r.At
 	case record.Finished:
 		l.Unsent = int(r.Unsent)
+		l.from = min(l.from, DueAt(r)) // the first arrival, whose wait for startup is no latency
 	}
 }
 
 // Window returns the time for which load was offered in a run that has lasted until now. It begins
-// with the first request that is sent, or earlier if a request has waited for an election. It lasts
-// until every due request has ended. Healing ends it too, because a healed network has no limits.
+// with the first arrival or, in a closed loop, with the latency of the first request. It lasts until
+// every due request has ended. Healing ends it too, because a healed network has no limits.
 func (l *Load) Window(now vtime.Time) vtime.Duration {
 	if l.Sent == 0 {
 		return 0
