@@ -120,14 +120,23 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
 			open[process] = len(calls)
 			calls = append(calls, c)
 		case !isOpen:
-			return nil, fmt.Errorf("line %d: process %s completes an operation that it did not "+
-				"invoke", op.Line, process)
+			return nil, notInvokedError(&op, process)
 		default:
 			calls[at].finish(&op, outcome, seq)
 			delete(open, process)
 		}
 	}
 	return calls, nil
+}
+
+// notInvokedError returns the error for a completion without an invocation.
+func notInvokedError(op *edn.Value, process string) error {
+	hint := ""
+	if !isNumber(process) && functionNamed(nameOf(op)) == "" {
+		hint = renameHint
+	}
+	return fmt.Errorf("line %d: process %s completes an operation that it did not invoke%s",
+		op.Line, process, hint)
 }
 
 // hidesOperations reports whether op has another operation instead of the name of a field.
@@ -142,13 +151,16 @@ func hidesOperations(op *edn.Value) bool {
 
 // isNemesis reports whether op reports a fault instead of a request. Jepsen numbers its clients,
 // and the process of its faults is :nemesis. Any other named process counts as a client once it
-// invokes something, or if it names a function with a model; but see [rolesOf].
+// invokes something, names a function with a model, or succeeds with another operation of clients;
+// but see [rolesOf].
 func isNemesis(op *edn.Value, hasOpenCall bool) bool {
 	process := plainText(op.Get("process"))
 	if isNumber(process) {
 		return false
 	}
-	isRequest := hasOpenCall || op.Get("type").Text == "invoke" || functionNamed(nameOf(op)) != ""
+	event, name := op.Get("type").Text, nameOf(op)
+	isRequest := hasOpenCall || event == "invoke" || functionNamed(name) != "" ||
+		event == "ok" && isClientFunction(name)
 	return !isRequest || strings.Contains(strings.ToLower(process), "nemesis")
 }
 

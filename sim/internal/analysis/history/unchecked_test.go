@@ -101,6 +101,16 @@ func TestUnusualHistories(t *testing.T) {
 		{`"process":"chaos" wobble null; write 1; read null ok 2`, "", Undecided, 3, 2},
 		{`"process":"chaos" wobble null; read null ok 2`, "2", Linearizable, 1, 0},
 		{`"process":"chaos" wobble null; write 1; read null ok null`, "-nil-unknown", Linearizable, 1, 0},
+		// The name of a process does not excuse an operation of clients.
+		{`"process":"chaos-writer" add 1; "process":"chaos-reader" read null`, "", Invalid, 0, 0},
+		{`"process":"monkey" enqueue 1; "process":"chaos" wobble null; read null`, "", Invalid, 0, 0},
+		{`"process":"chaos" incr 1; read null; incr 1`, "", Invalid, 0, 0},
+		{`write 1; "process":"killer" txn [["w",2]]; read null ok 1`, "", Undecided, 2, 1},
+		{writes + `"process":"chaos" put "job"`, "", Undecided, 1, 0},
+		{writes + `"process":"chaos" remove "n1"; ` + fresh, "", Linearizable, 1, 0},
+		{writes + `"process":"chaos" remove "n1"; ` + stale, "", Violated, 1, 0},
+		{`"process":"chaos" add 1 fail; "process":"chaos" add 2 info; read null`, "", Linearizable, 2, 0},
+		{`"process":"chaos-nemesis" add "n4"; read null`, "", Linearizable, 0, 0},
 		// The field key, and the spellings get and put.
 		{writes + `get [1,null] ok [1,7]`, "", Violated, 0, 0},
 		{`put [1,7]; put [1,8]; ` + stale, "", Violated, 0, 0},
@@ -150,6 +160,33 @@ func TestUnusualHistories(t *testing.T) {
 		}
 		if c.leftOut > 0 {
 			golden.Printf(t, "%s\n\t%s", c.calls, h.Unchecked())
+		}
+	}
+}
+
+// TestRenameHint checks that the hint appears if a named process may be why a history is not
+// decided, and that following the hint decides it.
+func TestRenameHint(t *testing.T) {
+	for file, wantHint := range map[string]bool{
+		jepsenLines(`"process":"chaos" remove "n1"; write 1; read null ok 1`):               true,
+		jepsenLines(`write 1; "process":"chaos" transfer "n2"; read null ok 1`):             true,
+		jepsenLines(`write [1,7]; "process":"chaos" drain "n2"`):                            true,
+		jepsenLines(`write 1`) + `{"process":"chaos","type":"ok","f":"add","value":"n4"}`:   true,
+		jepsenLines(`write 1`) + `{"process":"chaos","type":"info","f":"add","value":"n4"}`: false,
+		jepsenLines(`write 1; transfer "n2"; read null ok 1`):                               false,
+	} {
+		var out strings.Builder
+		if h, err := Read([]byte(file)); err != nil {
+			out.WriteString(err.Error())
+		} else if err := h.Verdict().Write(&out, "f", 0); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(out.String(), "nemesis"); got != wantHint {
+			t.Errorf("%s\nhas the hint: %t, want %t\n%s", file, got, wantHint, &out)
+		}
+		renamed := verdictFor(t, []byte(strings.ReplaceAll(file, "chaos", "nemesis")))
+		if wantHint && renamed.Status != Linearizable {
+			t.Errorf("%s\nafter renaming: got %s, want a pass", file, renamed.JSON())
 		}
 	}
 }
