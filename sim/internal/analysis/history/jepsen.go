@@ -31,7 +31,7 @@ type jepsenCall struct {
 // readJepsen parses a Jepsen history, a sequence of operation maps in real-time order.
 func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 	h.isJepsen = true
-	calls, err := callsIn(maps)
+	calls, err := h.callsIn(maps)
 	if err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func outcomeOfType(event string) record.Outcome {
 	return 0
 }
 
-// callsIn pairs invocations with their completions. It skips nemesis operations.
-func callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
+// callsIn pairs invocations with their completions. It adds nemesis operations to h.ignored.
+func (h *History) callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
 	open := make(map[string]int) // index of each process's outstanding call
 	seq := uint64(0)
 	for op, err := range maps {
@@ -101,6 +101,7 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
 		}
 		at, isOpen := open[process]
 		if isNemesis(&op, isOpen) {
+			h.ignored = append(h.ignored, ignoredCall{process, nameOf(&op)})
 			continue
 		}
 		outcome := outcomeOfType(event.Text)

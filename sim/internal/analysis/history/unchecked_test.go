@@ -5,6 +5,7 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -160,6 +161,25 @@ func TestUnusualHistories(t *testing.T) {
 		}
 		if c.leftOut > 0 {
 			golden.Printf(t, "%s\n\t%s", c.calls, h.Unchecked())
+		}
+	}
+}
+
+func TestVerdictNamesIgnoredProcesses(t *testing.T) {
+	const (
+		faults = `"process":"chaos" kill "n1"; "process":"nemesis-1" add 1; "process":"chaos" pause "n2"; ` +
+			`"process":"chaos" kill "n3"; `
+		counter = `"process":"monkey" incr 1; write 1; `
+	)
+	always := []jsonIgnored{{"nemesis-1", []string{"add"}}, {"chaos", []string{"kill", "pause"}}}
+	for calls, want := range map[string][]jsonIgnored{
+		`write 1`:                           nil,
+		faults + `write 1; read null ok 2`:  always,
+		faults + counter + `read null ok 1`: append(always, jsonIgnored{"monkey", []string{"incr"}}),
+		faults + counter + `read null ok 2`: always, // the incr may explain the read
+	} {
+		if v := verdictFor(t, []byte(jepsenLines(calls))); !reflect.DeepEqual(v.Ignored, want) {
+			t.Errorf("%s: got %s, want the ignored processes %v", calls, v.JSON(), want)
 		}
 	}
 }
