@@ -101,7 +101,7 @@ func TestOnlyListedPackagesCount(t *testing.T) {
 // absence must be noticed, so that the executable is hashed.
 func TestPackagesBelowRaftAndKV(t *testing.T) {
 	if !hashPublic(io.Discard) {
-		t.Error("a package below raft or kv is not embedded: add it to go:embed in source.go there")
+		t.Error("raft or kv imports a package that neither embeds: move it below one, and see source.go there")
 	}
 	for dir, source := range map[string]fs.FS{"raft": raft.Source, "kv": kv.Source} {
 		for added, want := range map[string]bool{"tracker": true, "api/quorum": false, "a/b/c/d": false} {
@@ -110,8 +110,30 @@ func TestPackagesBelowRaftAndKV(t *testing.T) {
 				Data: fmt.Appendf(nil, "package %s; import _ %q", dir, path.Join(module, dir, added)),
 			}
 			files[added+"/request.go"] = &fstest.MapFile{Data: []byte("package p")}
-			if got := isSelfContained(dir, embedded(t, files)); got != want {
+			kept := embedded(t, files)
+			if got := (sourceTrees{dir: kept}).hasImportsOf(kept); got != want {
 				t.Errorf("with %s/%s, the embedded source is complete: %t, want %t", dir, added, got, want)
+			}
+		}
+	}
+}
+
+// TestImportsFromOtherDirectories checks that an import of a package of the module that is not
+// embedded is noticed, also if it is indirect.
+func TestImportsFromOtherDirectories(t *testing.T) {
+	for imported, want := range map[string]bool{
+		"raftkv/quorum": false, "raftkv/internal/quorum": false, "raftkv/raftutil": false, "raftkv": false,
+		"raftkv/tracker": false, "raftkv/kv/missing": false,
+		"raftkv/kv": true, "raftkv/kv/api": true, "raftkv/raft/tracker": true, "raftkvx/quorum": true, "slices": true,
+	} {
+		for _, importer := range []string{"user.go", "tracker/user.go"} {
+			empty := &fstest.MapFile{Data: []byte("package p")}
+			files := fstest.MapFS{
+				"tracker/tracker.go": empty, importer: {Data: fmt.Appendf(nil, "package p; import _ %q", imported)},
+			}
+			trees := sourceTrees{"raft": files, "kv": fstest.MapFS{"kv.go": empty, "api/api.go": empty}}
+			if got := trees.hasImportsOf(files); got != want {
+				t.Errorf("raft/%s imports %s: the source is complete: %t, want %t", importer, imported, got, want)
 			}
 		}
 	}
