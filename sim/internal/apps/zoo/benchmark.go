@@ -5,10 +5,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"math"
 	"os"
+	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -236,13 +239,12 @@ func (b *Bug) otherScenarios(root string) (scenarios []string, err error) {
 // the scenarios, and the bugs.
 func sourceHash(root string) (string, error) {
 	hash := sha256.New()
-	read := func(path string, d fs.DirEntry, err error) error {
-		source := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
-		if err != nil || d.IsDir() || !source && filepath.Ext(path) != extension {
+	read := func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || !isSource(name) && filepath.Ext(name) != extension {
 			return err
 		}
-		text, err := os.ReadFile(path)
-		fmt.Fprintf(hash, "%s %d\n%s", filepath.Base(path), len(text), text)
+		text, err := os.ReadFile(name)
+		fmt.Fprintf(hash, "%s %d\n%s", filepath.Base(name), len(text), text)
 		return err
 	}
 	for _, dir := range []string{"raft", "kv", "sim", "scenarios", Dir} {
@@ -250,5 +252,39 @@ func sourceHash(root string) (string, error) {
 			return "", err
 		}
 	}
+	if err := hashPackages(hash, os.DirFS(root), "raft", "kv"); err != nil {
+		return "", err
+	}
 	return fmt.Sprintf("%x", hash.Sum(nil)[:8]), nil
+}
+
+// isSource reports whether name is a Go file other than a test.
+func isSource(name string) bool {
+	return strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go")
+}
+
+// hashPackages writes to w the source of the packages in dirs, and of every package of the module
+// that they import, directly or indirectly.
+func hashPackages(w io.Writer, module fs.FS, dirs ...string) error {
+	// A string that only looks like an import is harmless.
+	importPath := regexp.MustCompile("[\"`]raftkv(/[^\"`]+)?[\"`]")
+	for i := 0; i < len(dirs); i++ {
+		names, _ := fs.Glob(module, path.Join(dirs[i], "*.go"))
+		for _, name := range names {
+			if !isSource(name) {
+				continue
+			}
+			text, err := fs.ReadFile(module, name)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(w, "%s %d\n%s", name, len(text), text)
+			for _, match := range importPath.FindAllSubmatch(text, -1) {
+				if dir := path.Join(".", string(match[1])); !slices.Contains(dirs, dir) {
+					dirs = append(dirs, dir)
+				}
+			}
+		}
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package zoo
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -84,6 +85,7 @@ func TestTheCodeOfAHunt(t *testing.T) {
 		}
 		return hash
 	}
+	imports := map[string]string{"raft/answer.go": "quorum", "quorum/quorum.go": "internal/median"}
 	begin := code()
 	for _, c := range []struct {
 		file    string
@@ -95,12 +97,17 @@ func TestTheCodeOfAHunt(t *testing.T) {
 		{"testdata/zoo/bug.toml", true},
 		{"sim/internal/analysis/check/judge.go", true},
 		{"raft/answer.go", true},
+		{"quorum/quorum.go", true},
+		{"quorum/quorum_test.go", false},
+		{"internal/median/median.go", true},
+		{"unused/unused.go", false},
 	} {
 		file := filepath.Join(root, c.file)
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(file, []byte("changed"), 0o644); err != nil {
+		text := `package changed; import _ "raftkv/` + cmp.Or(imports[c.file], "kv") + `"`
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		now := code()
