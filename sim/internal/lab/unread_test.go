@@ -2,6 +2,7 @@ package lab
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/analysis/coverage"
@@ -34,5 +35,24 @@ func TestWhatIsUnreadChangesNothingElse(t *testing.T) {
 	}
 	if violations == 0 {
 		t.Error("no run was convicted")
+	}
+}
+
+// TestUnreadHashIsNotReported checks that the verdict and the saved scenario have a trace hash only
+// if the run was hashed.
+func TestUnreadHashIsNotReported(t *testing.T) {
+	s := builtIn(t, "default")
+	for _, isUnread := range []bool{false, true} {
+		l := Lab{Unread: Unread{Hash: isUnread}}
+		r := l.Run(s, 1, nil)
+		var verdict strings.Builder
+		if err := r.WriteVerdict(&verdict, 0); err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{verdict.String(), string(r.Record(s))} {
+			if strings.Contains(text, r.Hash.String()) == isUnread {
+				t.Errorf("Unread.Hash = %t, and the hash is %v:\n%s", isUnread, r.Hash, text)
+			}
+		}
 	}
 }
