@@ -2,9 +2,11 @@ package study
 
 import (
 	"math"
+	"slices"
 	"testing"
 
 	"raftkv/sim/internal/analysis/metrics"
+	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
 )
@@ -32,5 +34,12 @@ func TestOfLeaders(t *testing.T) {
 				t.Errorf("%s is %v, want %v", test.measure, c.got, c.want)
 			}
 		}
+	}
+}
+
+func TestEqualValuesHaveNoInterval(t *testing.T) {
+	e := stats.Mean(slices.Repeat([]float64{29540.788}, 100), 1)
+	if got := (scale{unit: 1}).text(e, true); got != "29541" {
+		t.Errorf("%+v is shown as %q, want 29541", e, got)
 	}
 }
