@@ -34,7 +34,7 @@ func (r *Report) curves() *chart.Curves {
 	latency := candidates[slices.IndexFunc(candidates, (*Metric).isLatency)]
 	c := &chart.Curves{
 		Title: latency.noun + " against throughput",
-		About: "a point for each " + text.Line(shortKey(r.Axes[load])),
+		About: "labeled by " + text.Line(shortKey(r.Axes[load])),
 	}
 	for cell := range r.Rows {
 		if valueIndex(r.Axes, cell, load) > 0 {
@@ -61,6 +61,7 @@ func (r *Report) curve(first, load int, latency *Metric) (c chart.Curve) {
 	c.Name = text.Line(joinValues(others))
 	throughput, _ := MetricNamed("throughput")
 	done, _ := MetricNamed("answered")
+	labels := abbreviate(r.Axes[load].Values)
 	for _, cell := range r.byLoad(first, load) {
 		row := &r.Rows[cell]
 		mean := func(m *Metric) float64 { return row.Estimates[m.index()].Mean }
@@ -68,6 +69,7 @@ func (r *Report) curve(first, load int, latency *Metric) (c chart.Curve) {
 			continue
 		}
 		c.Points = append(c.Points, chart.CurvePoint{
+			Load:       text.Line(labels[valueIndex(r.Axes, cell, load)]),
 			Throughput: int64(math.Round(1000 * mean(throughput))),
 			Latency:    vtime.Duration(math.Round(mean(latency))),
 			IsFlawed:   mean(done) < 100 || row.failed > 0,

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
@@ -98,13 +99,18 @@ func TestCurves(t *testing.T) {
 	for i, want := range []float64{50, 150, 200} {
 		p, cell := c.Curves[0].Points[i], []int{2, 4, 0}[i]
 		if math.Abs(float64(p.Throughput)/1000-want) > want/8 ||
-			math.Abs(float64(p.Latency)-r.mean(cell)) > 1 || p.IsFlawed {
+			math.Abs(float64(p.Latency)-r.mean(cell)) > 1 || p.IsFlawed || p.Load != r.Rows[cell].Values[0] {
 			t.Errorf("point %d is %+v, want %g ops/s and %gns", i, p, want, r.mean(cell))
 		}
 	}
 	var page strings.Builder
 	if err := r.WriteHTML(&page, TextOptions{}); err != nil || strings.Count(page.String(), "<circle") != 6 {
 		t.Errorf("the report lacks the six points: %v", err)
+	}
+	var svg strings.Builder
+	if err := r.WriteSVG(&svg, TextOptions{}); err != nil || strings.Count(svg.String(), "<circle") != 6 ||
+		!marker.IsStudyChart([]byte(svg.String())) {
+		t.Errorf("the SVG file lacks the six points or its marker: %v", err)
 	}
 	if c := studyOf(t, "default", "p50", "1-2", "num_nodes=3,5").curves(); c != nil {
 		t.Errorf("a study with one load has %+v", c)

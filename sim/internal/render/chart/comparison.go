@@ -21,6 +21,7 @@ type Comparison struct {
 	Settings []Setting // one for each combination of values, the last key varying fastest
 	Divisor  int64     // power of ten by which values are divided for display
 	Unit     string    // name of the display unit, or ""
+	Below    *Curves   // a second chart in the same document, or nil
 }
 
 // Key is a scenario key whose value differs between settings.
@@ -43,6 +44,9 @@ type Setting struct {
 	Value           string  // the mean, with its unit and uncertainty
 	Verdict         string  // how the setting compares with the others
 }
+
+// chartGap is the space between two charts in one document.
+const chartGap coord = 200
 
 // plot holds the state for drawing a Comparison.
 type plot struct {
@@ -67,9 +71,18 @@ func (c *Comparison) SVG() []byte {
 	default:
 		p.drawBars()
 	}
-	d := newDrawingWithRole("group", "study", c.Title, c.describe(), p.height, nil)
+	height, colors := p.height, []paletteColor(nil)
+	if c.Below != nil {
+		height, colors = p.height+chartGap+c.Below.height(), curveColors
+	}
+	d := newDrawingWithRole("group", "study", c.Title, c.describe(), height, colors)
 	d.WriteString("<style>\n" + comparisonStyle + "</style>\n")
 	d.heading(c.Title, c.legend())
+	if c.Below != nil {
+		d.WriteString(`<g transform="translate(0 ` + (p.height + chartGap).text() + ")\">\n")
+		c.Below.draw(d)
+		d.WriteString("</g>\n")
+	}
 	d.WriteString(p.String() + p.overlay.String())
 	return d.picture("study", c.Title, "").SVG
 }

@@ -23,7 +23,8 @@ type Curve struct {
 
 // A CurvePoint is the result under one load.
 type CurvePoint struct {
-	Throughput int64 // in thousandths of a request per second
+	Load       string // the label of the point
+	Throughput int64  // in thousandths of a request per second
 	Latency    vtime.Duration
 	IsFlawed   bool // the latency omits requests, or a run has failed
 	About      string
@@ -37,7 +38,7 @@ var curveColors = []paletteColor{
 }
 
 const (
-	curvesBottom coord = frameTop + 2600
+	curvesBottom coord = frameTop + 3400
 	curvesKeyTop coord = curvesBottom + 700
 	curvesKeyRow coord = 230
 )
@@ -45,19 +46,30 @@ const (
 // SVG draws the chart, in the same form as [Comparison.SVG].
 func (c *Curves) SVG() []byte {
 	var about []string
+	for _, curve := range c.Curves {
+		for _, p := range curve.Points {
+			about = append(about, p.About)
+		}
+	}
+	d := newDrawing("curves", c.Title, strings.Join(about, ". ")+".", c.height(), curveColors...)
+	c.draw(d)
+	return d.picture("curves", c.Title, "").SVG
+}
+
+func (c *Curves) height() coord { return curvesKeyTop + curvesKeyRow*coord(len(c.Curves)-1) + 100 }
+
+func (c *Curves) draw(d *drawing) {
 	most, shortest, longest := int64(0), vtime.Duration(math.MaxInt64), vtime.Duration(0)
 	legend := []legendItem{{text: c.About}}
 	for _, curve := range c.Curves {
 		for _, p := range curve.Points {
-			about, most = append(about, p.About), max(most, p.Throughput)
+			most = max(most, p.Throughput)
 			shortest, longest = min(shortest, p.Latency), max(longest, p.Latency)
 			if p.IsFlawed {
 				legend = append(legend[:1], legendItem{"ink", "○", "omits requests, or rejected"})
 			}
 		}
 	}
-	height := curvesKeyTop + curvesKeyRow*coord(len(c.Curves)-1) + 100
-	d := newDrawing("curves", c.Title, strings.Join(about, ". ")+".", height, curveColors...)
 	d.heading(c.Title, legend)
 	y, ticks := logAxis(shortest, longest, curvesBottom, frameTop)
 	d.yAxis(y, ticks)
@@ -67,7 +79,9 @@ func (c *Curves) SVG() []byte {
 	for i := range c.Curves {
 		c.Curves[i].draw(d, i, x, y)
 	}
-	return d.picture("curves", c.Title, "").SVG
+	for _, w := range layouts {
+		c.labelPoints(d, x, y, w.class, w.charWidth)
+	}
 }
 
 // draw draws curve number i, and its name below the plot area.
