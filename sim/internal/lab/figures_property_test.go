@@ -66,7 +66,8 @@ func TestHarmlessCutShortensOutageByItsLength(t *testing.T) {
 		if !slices.Equal(before, after) {
 			return // the cut has dropped a message, or sent the client elsewhere
 		}
-		if compared++; with.Unavailable < without.Unavailable-length {
+		compared++
+		if with.Unavailable < without.Unavailable-length {
 			t.Fatalf("a cut of %v shortens an outage of %v to %v", length, without.Unavailable, with.Unavailable)
 		}
 	})
