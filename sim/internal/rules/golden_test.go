@@ -9,15 +9,18 @@ import (
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 )
 
-// TestEveryTestBinaryDefinesUpdate checks that every test binary has the -update flag, without
-// which go test ./... -update fails.
-func TestEveryTestBinaryDefinesUpdate(t *testing.T) {
+// TestEveryTestBinaryDefinesGoldenFlags checks that every test binary has the flags without which
+// go test ./... -update -rebaseline fails.
+func TestEveryTestBinaryDefinesGoldenFlags(t *testing.T) {
 	for _, r := range repository(t).sorted() {
 		if r.path == packagePath("testutil/golden") || !slices.ContainsFunc(r.files, (*file).isTest) {
 			continue
 		}
-		if !r.testsContain(`"`+module+packagePath("testutil/golden")+`"`) && !r.testsContain(`("update", `) {
-			t.Errorf("the tests of %s do not define -update: import testutil/golden", r.path)
+		importsGolden := r.testsContain(`"` + module + packagePath("testutil/golden") + `"`)
+		for _, name := range []string{"update", "rebaseline"} {
+			if !importsGolden && !r.testsContain(`("`+name+`", `) {
+				t.Errorf("the tests of %s do not define -%s: import testutil/golden", r.path, name)
+			}
 		}
 	}
 }
