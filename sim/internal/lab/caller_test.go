@@ -132,14 +132,16 @@ func TestGuestsRejectUnsupportedCallerKeys(t *testing.T) {
 }
 
 // TestLoadContinuesAfterHealing also checks that a long healing phase is not abandoned if no check
-// has failed.
+// has failed. The world first looks for a failure after 20,000 events, and every request takes at
+// least five.
 func TestLoadContinuesAfterHealing(t *testing.T) {
-	const wanted, clients = 3000, 3
+	const wanted, clients = 6000, 3
 	s := parse(t, "load", `
 num_nodes = 3
 duration = "100ms"
+settle = "1h"
 heal = ["n1", "n2"]
-workload = {requests_per_client = 2000, after_heal = 3000}
+workload = {requests_per_client = 10000, after_heal = 6000}
 fault = [{at = "0s", do = "crash", node = "n3"}]
 expect.min_answered_ratio = 0`)
 	var l Lab
