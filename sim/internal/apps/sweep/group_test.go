@@ -63,25 +63,56 @@ func mixedPlan(t *testing.T, seeds string) *Plan {
 	return &p
 }
 
-// With mixedSeeds, the mixed scenario produces every status and the groups in mixedGroups.
-const mixedSeeds = "1-4,23,49,70"
+// mixedReasons holds one reason for each status with which the mixed scenario fails. A violation
+// has none.
+var mixedReasons = map[lab.Status][]string{
+	lab.Violated: nil, lab.Unmet: {"expect.min_answered_ratio"}, lab.Undecided: {"max_events"},
+}
 
-var mixedGroups = []string{"undecided[1 2]", "unmet[4 70]", "violation[23 49]"}
+// failingPairs finds two seeds of the mixed scenario for each entry of mixedReasons. It returns the
+// first and the second seeds of the pairs, and the groups that they must form, as in [groupsOf].
+func failingPairs(t *testing.T) (first, second string, groups []string) {
+	t.Helper()
+	const seedsMax = 1000
+	s, seeds := parse(t, "mixed", mixed), map[lab.Status][]uint64{}
+	var order []lab.Status
+	var halves [2][]string
+	for seed := uint64(1); len(halves[1]) < len(mixedReasons); seed++ {
+		if seed > seedsMax {
+			t.Fatalf("%d seeds have only the failures %v", seedsMax, seeds)
+		}
+		r := new(lab.Lab).Run(s, seed, nil)
+		reasons, fails := mixedReasons[r.Status]
+		found := len(seeds[r.Status])
+		if !fails || found == 2 || !slices.Equal(lineOf(&r).Reasons, reasons) {
+			continue
+		}
+		if found == 0 {
+			order = append(order, r.Status)
+		}
+		seeds[r.Status] = append(seeds[r.Status], seed)
+		halves[found] = append(halves[found], fmt.Sprint(seed))
+	}
+	for _, status := range order {
+		groups = append(groups, fmt.Sprint(status, seeds[status]))
+	}
+	return strings.Join(halves[0], ","), strings.Join(halves[1], ","), groups
+}
 
 func TestGroupsIgnoreWording(t *testing.T) {
-	_, r, err := merge(rewritten(t, mixedPlan(t, mixedSeeds), reword))
+	first, second, want := failingPairs(t)
+	_, r, err := merge(rewritten(t, mixedPlan(t, first+","+second), reword))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := groupsOf(r); !slices.Equal(got, mixedGroups) {
-		t.Errorf("got %q, want %q", got, mixedGroups)
+	if got := groupsOf(r); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 	r.Rerun()
-	reasons := map[lab.Status][]string{lab.Unmet: {"expect.min_answered_ratio"}, lab.Undecided: {"max_events"}}
 	for _, g := range firstScenario(r).Groups {
-		if !g.Repeats || !slices.Equal(g.Reasons, reasons[g.Status]) {
+		if !g.Repeats || !slices.Equal(g.Reasons, mixedReasons[g.Status]) {
 			t.Errorf("%s: repeats = %v, reasons = %q, want true and %q", g.Status, g.Repeats, g.Reasons,
-				reasons[g.Status])
+				mixedReasons[g.Status])
 		}
 	}
 }
@@ -114,23 +145,25 @@ func TestGroupsOfAReleasedFile(t *testing.T) {
 	for _, g := range firstScenario(r).Groups {
 		signatures = append(signatures, g.Signature)
 	}
+	groups := []string{"undecided[1 2]", "unmet[4 70]", "violation[23 49]"}
 	want := []string{"finished at finished", "at least 80 % of the requests answered", "max_events is reached"}
-	if got := groupsOf(r); !slices.Equal(got, mixedGroups) || !slices.Equal(signatures, want) {
-		t.Errorf("got %q named %q, want %q named %q", got, signatures, mixedGroups, want)
+	if got := groupsOf(r); !slices.Equal(got, groups) || !slices.Equal(signatures, want) {
+		t.Errorf("got %q named %q, want %q named %q", got, signatures, groups, want)
 	}
 }
 
 func TestLinesWithAndWithoutReasonsShareGroups(t *testing.T) {
-	for _, seeds := range [][2]string{{"1,4,23", "2-3,49,70"}, {"2-3,49,70", "1,4,23"}} {
+	first, second, want := failingPairs(t)
+	for _, seeds := range [][2]string{{first, second}, {second, first}} {
 		_, r, err := merge(rewritten(t, mixedPlan(t, seeds[0]), removeReasons),
 			joined(referenceLines(mixedPlan(t, seeds[1]))))
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.Rerun()
-		if !slices.Equal(groupsOf(r), mixedGroups) || r.Status() != lab.Violated {
+		if !slices.Equal(groupsOf(r), want) || r.Status() != lab.Violated {
 			t.Errorf("seeds %s without reasons: got %s with %q, want %q", seeds[0],
-				r.Status(), groupsOf(r), mixedGroups)
+				r.Status(), groupsOf(r), want)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func TestPassingReportIsShort(t *testing.T) {
 }
 
 func TestFailingReportEndsWithCommands(t *testing.T) {
-	p := planOf(t, mixedSeeds, 0) // the failing scenario is not the last one
+	p := planOf(t, "1-4,23,49,70", 0) // the failing scenario is not the last one
 	r := New(p)
 	sweepAll(t, r, 2)
 	r.Rerun()
