@@ -63,7 +63,9 @@ func TestFollowedStoryIsTheStory(t *testing.T) {
 	}
 }
 
-var oneActor = regexp.MustCompile(`^[nc]\d+$`)
+// oneActor matches a line whose third column names a single server or client. In a summary line,
+// that column is "all" or blank.
+var oneActor = regexp.MustCompile(`^ +\S+  \S+  [nc]\d+ `)
 
 var lineTimestamp = regexp.MustCompile(`(?m)^ +([0-9.]+s)  .*$`)
 
@@ -86,8 +88,7 @@ func TestFollowPauses(t *testing.T) {
 				if each == 0 {
 					want = at / 10
 				}
-				// The third column names a single server or client, except in a summary line.
-				isSummary := !oneActor.MatchString(strings.Fields(line[0])[2])
+				isSummary := !oneActor.MatchString(line[0])
 				if late := waited - want; late < -time.Millisecond || late > time.Millisecond && !isSummary {
 					t.Fatalf("%s: the line of %v appears after %v, want %v", flag, at, waited, want)
 				}

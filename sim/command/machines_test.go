@@ -241,8 +241,8 @@ func TestGitLab(t *testing.T) {
 	s.expectFailures()
 }
 
-// TestCommentOnAPullRequest runs the manual's recipe for reporting performance regressions. A
-// different protocol stands in for the base version.
+// TestCommentOnAPullRequest runs the manual's recipe for reporting performance regressions. Two
+// protocols that do not change with raft/ stand in for the versions.
 func TestCommentOnAPullRequest(t *testing.T) {
 	_, section, _ := strings.Cut(contents(t, "../docs/testing/regressions.md"), "\n## Continuous integration\n")
 	var workflow struct {
@@ -254,9 +254,14 @@ func TestCommentOnAPullRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, steps := newSite(t), workflow.Jobs.Costs.Steps
-	study := strings.NewReplacer("go run ./sim", "sim", "HEAD^ -seeds 1-200", "multipaxos steady -seeds 1-10")
+	module := contents(t, "../guest/wasm/c/raft.wasm")
+	if err := os.WriteFile(filepath.Join(s.dir, "base.wasm"), []byte(module), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	const versions = "./base.wasm steady -set protocol=multipaxos -seeds 1-10"
+	study := strings.NewReplacer("go run ./sim", "sim", "HEAD^ -seeds 1-200", versions)
 	if _, code := s.run(nil, "sh", "-c", study.Replace(steps[2].Run)); code != exitViolation {
-		t.Errorf("exit code %d, though Raft sends a quarter more messages", code)
+		t.Errorf("exit code %d, though Multi-Paxos sends 40%% more messages", code)
 	}
 	comment, _ := s.run([]string{"GITHUB_STEP_SUMMARY=summary", "NUMBER=7"}, "sh", "-c",
 		`gh() { echo "$@"; cat; }; `+steps[3].Run)
@@ -265,7 +270,7 @@ func TestCommentOnAPullRequest(t *testing.T) {
 		!mentions(summary, "steady", "multipaxos", "1-10") {
 		t.Errorf("the comment is\n%s\nand the summary\n%s", comment, summary)
 	}
-	const byMessages = "sim study steady -against multipaxos -seeds 1-10 -worse 10% -by messages"
+	const byMessages = "sim study -against " + versions + " -worse 10% -by messages"
 	if _, code := s.run(nil, strings.Fields(byMessages)...); code != exitViolation {
 		t.Errorf("%s: exit code %d, want %d", byMessages, code, exitViolation)
 	}

@@ -21,6 +21,7 @@ var scriptCommands = map[string]func(*testscript.TestScript, bool, []string){
 	"sim":      scriptSim,
 	"exit":     scriptExit,
 	"json":     scriptJSON,
+	"jsonenv":  scriptJSONEnv,
 	"contains": scriptContains,
 	"golden":   scriptGolden,
 }
@@ -151,6 +152,17 @@ func scriptJSON(ts *testscript.TestScript, negated bool, args []string) {
 			ts.Fatalf("%s: %v", assertion, err)
 		}
 	}
+}
+
+func scriptJSONEnv(ts *testscript.TestScript, negated bool, args []string) {
+	if negated || len(args) != 3 {
+		ts.Fatalf("usage: jsonenv NAME FILE PATH")
+	}
+	document, err := decodeExactJSON(ts.ReadFile(args[1]))
+	ts.Check(err)
+	value, err := selectJSON(document, strings.Split(args[2], "."))
+	ts.Check(err)
+	ts.Setenv(args[0], fmt.Sprint(value))
 }
 
 // decodeExactJSON decodes exactly one JSON value without rounding its numbers.

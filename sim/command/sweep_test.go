@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -45,6 +46,22 @@ func contents(t *testing.T, name string) string {
 	return string(data)
 }
 
+// middleEventCount returns a number of events that only some of the first seeds of the default
+// scenario exceed.
+func middleEventCount(t *testing.T, seeds int) int {
+	t.Helper()
+	var counts []int
+	for seed := 1; seed <= seeds; seed++ {
+		_, stdout, _ := typed(fmt.Sprint("default -json -seed ", seed))
+		var result struct{ Events int }
+		if err := json.Unmarshal([]byte(stdout), &result); err != nil {
+			t.Fatal(err)
+		}
+		counts = append(counts, result.Events)
+	}
+	return (slices.Min(counts) + slices.Max(counts)) / 2
+}
+
 // TestExitCodesOfSweeps checks that the most severe result of any run determines the exit code of a
 // sweep.
 func TestExitCodesOfSweeps(t *testing.T) {
@@ -53,7 +70,7 @@ func TestExitCodesOfSweeps(t *testing.T) {
 		"lossy.toml":   "duration = \"1s\"\nsettle = \"off\"\n[network]\nloss = 1.0\n",
 		"alone.toml":   "[expect]\nmin_leaders = 2\n",
 		"endless.toml": "max_events = 50\n",
-		"doubt.toml":   "max_events = 340\n",
+		"doubt.toml":   fmt.Sprintf("max_events = %d\n", middleEventCount(t, 20)),
 		"split.toml":   "[expect]\nsometimes = [\"split_vote\"]\n",
 	} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
