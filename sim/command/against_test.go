@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/operating/against"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // TestNameOfThePresentVersion checks the command printed for reproducing a run of the working tree.
@@ -25,9 +26,15 @@ func TestNameOfThePresentVersion(t *testing.T) {
 }
 
 // TestReleasedCostsHaveTheUsualScenarios checks that the baseline used in CI covers all default
-// scenarios of sim study -against.
+// scenarios of sim study -against. With -rebaseline, it first records the current costs.
 func TestReleasedCostsHaveTheUsualScenarios(t *testing.T) {
-	v, err := new(against.Finder).Find(t.Context(), "../../scenarios/costs/released.json")
+	const file = "../../scenarios/costs/released.json"
+	if golden.Rebaseline() {
+		if code, _, stderr := typed("study -seeds 1-40 -o " + file); code != exitPass {
+			t.Fatalf("exit code %d\n%s", code, stderr)
+		}
+	}
+	v, err := new(against.Finder).Find(t.Context(), file)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -117,17 +117,29 @@ func TestCurves(t *testing.T) {
 	}
 }
 
-// TestPublishedCapacity checks the simulated rows of the table on capacity in figuresPage.
+// TestPublishedCapacity checks the simulated rows of the table on capacity in figuresPage. With
+// -rebaseline, it rewrites them.
 func TestPublishedCapacity(t *testing.T) {
 	page, err := os.ReadFile(figuresPage)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := tableBelow(string(page), "sim study capacity")
-	shown := numbersIn(table)
-	r := studyOf(t, "capacity", "throughput", "1-3", "num_clients=1,10,100", "num_nodes=1,3,5")
+	before, table, after := tableBelow(string(page), "sim study capacity")
+	shown, seeds := numbersIn(table), "1-3"
+	if golden.Rebaseline() {
+		seeds = "1-10" // as in the command above the table
+	}
+	r := studyOf(t, "capacity", "throughput", seeds, "num_clients=1,10,100", "num_nodes=1,3,5")
 	if len(shown) != len(r.Rows) {
 		t.Fatalf("the table has %d values, want %d", len(shown), len(r.Rows))
+	}
+	if golden.Rebaseline() {
+		for i := range shown {
+			shown[i] = digits(r.mean(i) / 1000)
+		}
+		if err := os.WriteFile(figuresPage, []byte(before+withNumbers(table, shown)+after), 0o644); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for i := range r.Rows {
 		if want, _ := strconv.ParseFloat(shown[i], 64); math.Abs(r.mean(i)/1000-want) > 0.04*want {
