@@ -22,13 +22,16 @@ const firstLeaderPrefix = "goes first, without waiting for a timeout: "
 func (s *Printer) printPreCandidate(c *step, server *serverView) {
 	why := ""
 	switch {
+	case server.Term > c.before.Term && c.before.Role == raft.Leader:
+		why = s.sprintf("steps down as leader of %v%s; sees %v from %v: ", c.before.Term,
+			s.releasedText(c, server), server.Term, c.delivered.Server)
+	case server.Term > c.before.Term && c.delivered.Kind != 0: // it has campaigned too late
+		why = s.sprintf("sees %v from %v: ", server.Term, c.delivered.Server)
 	case c.before.Role != raft.PreCandidate && s.otherInput(c) != "":
 		why = s.otherInput(c)
 	case c.before.Role == raft.Candidate:
 		why = s.sprintf("times out with only %s in %v%s: ", s.votesOf(c.server, c.before.Votes),
 			c.before.Term, s.votesNeededText(c.server, c.before.Votes))
-	case c.before.Role == raft.PreCandidate: // its previous pre-vote was for a stale term
-		why = s.sprintf("sees %v from %v: ", server.Term, c.delivered.Server)
 	case s.now == 0:
 		why = firstLeaderPrefix
 	case server.forcedAt == s.now: // a fault forced the timeout and has its own line
