@@ -1,6 +1,7 @@
 package raft_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -124,4 +125,57 @@ func TestFollowerReads_6_4_1_UseOnlyALeaseThatTheCallerHasChecked(t *testing.T) 
 		"n1->n2 AppendEntries term=1 prev=1:1 commit=1 round=2 entries=[]",
 		"n1->n3 AppendEntries term=1 prev=1:1 commit=1 round=2 entries=[]",
 	)
+}
+
+// confirmsRound makes n3 respond to a round of n1, which has one entry.
+func (s *subject) confirmsRound(round int) {
+	s.t.Helper()
+	s.receives(fmt.Sprintf("n3->n1 AppendEntriesResponse term=1 prev=1 round=%d accepted match=1:1", round))
+}
+
+func TestFollowerReads_ARepeatedRequestBeginsNoRound(t *testing.T) {
+	const request = "n2->n1 ReadIndex term=1 incarnation=7 read=2"
+	const response = "n1->n2 ReadIndexResponse term=1 incarnation=7 read=2 commit=1"
+	s := settledLeader(t, raft.Options{})
+	s.reads()
+	s.receives(request)
+	s.receives(request) // its round has not begun
+	s.owes()
+	s.confirmsRound(1)
+	s.receives(request) // its round has no majority yet
+	s.owes()
+	s.confirmsRound(2)
+	s.owes(response)
+	s.receives(request)
+	s.owes(response)
+	s.reads()
+	s.receives("n2->n1 ReadIndex term=1 incarnation=7 read=1") // overtaken, and round 3 is not its own
+	s.owes(response)
+}
+
+// The confirmed round began before these reads arrived, or may have.
+func TestFollowerReads_ALaterReadOrAnotherProcessNeedsARound(t *testing.T) {
+	for _, request := range []string{"incarnation=7 read=3", "incarnation=8 read=2", "incarnation=6 read=1"} {
+		s := settledLeader(t, raft.Options{})
+		s.receives("n2->n1 ReadIndex term=1 incarnation=7 read=2")
+		s.confirmsRound(1)
+		s.receives("n2->n1 ReadIndex term=1 " + request)
+		s.sendsTo(2, "n1->n2 AppendEntries term=1 prev=1:1 commit=1 round=2 entries=[]")
+		s.confirmsRound(2)
+		s.owes("n1->n2 ReadIndexResponse term=1 " + request + " commit=1")
+	}
+}
+
+// The round of the first request was never confirmed, and another leader may have committed more.
+func TestFollowerReads_ARequestRepeatedInANewTermNeedsARound(t *testing.T) {
+	s := settledLeader(t, raft.Options{})
+	s.receives("n2->n1 ReadIndex term=1 incarnation=7 read=1")
+	s.receives("n3->n1 RequestVote term=2 last=1:1")
+	s.timesOut(raft.ElectionTimer)
+	s.persists()
+	s.receives("n3->n1 RequestVoteResponse term=3 granted")
+	s.persists()
+	s.acknowledged(2, 3)
+	s.receives("n2->n1 ReadIndex term=3 incarnation=7 read=1")
+	s.sendsTo(2, "n1->n2 AppendEntries term=3 prev=2:3 commit=2 round=1 entries=[]")
 }
