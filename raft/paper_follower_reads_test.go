@@ -179,3 +179,31 @@ func TestFollowerReads_ARequestRepeatedInANewTermNeedsARound(t *testing.T) {
 	s.receives("n2->n1 ReadIndex term=3 incarnation=7 read=1")
 	s.sendsTo(2, "n1->n2 AppendEntries term=3 prev=2:3 commit=2 round=1 entries=[]")
 }
+
+func TestFollowerReads_ALearnerGetsItsIndexFromARoundOfVoters(t *testing.T) {
+	s := leaderWithLearners(t, raft.Options{})
+	s.receives("n4->n1 ReadIndex term=1 incarnation=7 read=1")
+	s.owes(
+		"n1->n2 AppendEntries term=1 prev=2:1 commit=2 round=1 entries=[]",
+		"n1->n3 AppendEntries term=1 prev=2:1 commit=2 round=1 entries=[]",
+	)
+	s.receives("n3->n1 AppendEntriesResponse term=1 prev=2 round=1 accepted match=2:1")
+	s.owes("n1->n4 ReadIndexResponse term=1 incarnation=7 read=1 commit=2")
+}
+
+// No heartbeat timer fires here, so the learners also hear of the commit without a round.
+func TestFollowerReads_LearnersWaitForNoHeartbeat(t *testing.T) {
+	for _, voters := range []int{1, 3} {
+		c := clusterOfReaders(5, voters)
+		elect := func() error { return c.timeout(1, raft.ElectionTimer) }
+		write := func() error { return c.propose(1, "x") }
+		if err := inTurn(elect, c.stabilize, write, c.readOfAll, c.stabilize); err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range c.servers {
+			if s.readers.taken != 1 || len(s.readers.waiting) > 0 {
+				t.Errorf("%d voters: %v has not answered a read: %+v", voters, s.ID(), s.readers)
+			}
+		}
+	}
+}
