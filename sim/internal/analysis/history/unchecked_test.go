@@ -94,6 +94,7 @@ func TestUnusualHistories(t *testing.T) {
 		{writes + `"process":"chaos","key":1 kill null; ` + stale, "", Undecided, 2, 1},
 		{writes + `"process":"chaos" kill [2]; ` + stale, "", Violated, 1, 0},
 		{writes + `"process":"chaos" incr [1,1]; ` + fresh, "", Undecided, 2, 1},
+		{`"process":"chaos" Delete 1; write 1; read null ok 1`, "", Invalid, 0, 0},
 		{`write 1; "process":"admin" kill-session null; read null ok null`, "", Undecided, 2, 1},
 		{`write 1; "process":-1 incr 1 info; read null ok 2`, "", Undecided, 2, 1},
 		{`write 1; "process":"chaos" kill null; write 2 ok 3`, "", Undecided, 2, 1},
@@ -169,14 +170,14 @@ func TestVerdictNamesIgnoredProcesses(t *testing.T) {
 	const (
 		faults = `"process":"chaos" kill "n1"; "process":"nemesis-1" add 1; "process":"chaos" pause "n2"; ` +
 			`"process":"chaos" kill "n3"; `
-		counter = `"process":"monkey" incr 1; write 1; `
+		counter = `"process":"monkey" bump 1; write 1; `
 	)
 	always := []jsonIgnored{{"nemesis-1", []string{"add"}}, {"chaos", []string{"kill", "pause"}}}
 	for calls, want := range map[string][]jsonIgnored{
 		`write 1`:                           nil,
 		faults + `write 1; read null ok 2`:  always,
-		faults + counter + `read null ok 1`: append(always, jsonIgnored{"monkey", []string{"incr"}}),
-		faults + counter + `read null ok 2`: always, // the incr may explain the read
+		faults + counter + `read null ok 1`: append(always, jsonIgnored{"monkey", []string{"bump"}}),
+		faults + counter + `read null ok 2`: always, // the bump may explain the read
 	} {
 		if v := verdictFor(t, []byte(jepsenLines(calls))); !reflect.DeepEqual(v.Ignored, want) {
 			t.Errorf("%s: got %s, want the ignored processes %v", calls, v.JSON(), want)
