@@ -70,7 +70,7 @@ func TestOrdinaryLatencyIsNotUnavailability(t *testing.T) {
 
 func TestUnavailableLineNeedsAnOutage(t *testing.T) {
 	const stalled = `fault=[{at="400ms", do="stall_store", node="n1", for="900ms"}]`
-	const clogged = `fault=[{at="400ms", do="clog", node="c1", for="900ms"}]`
+	const clogged = `fault=[{at="400ms", do="clog", link={from="c1", to="n1"}, for="900ms"}]`
 	const over = `fault=[{at="90ms", do="crash", node="n2", for="9ms"}]`
 	const oneWrite = `workload.script=[{at="500ms", client="c1", put="k", value="v"}]`
 	for _, test := range []struct {
@@ -83,7 +83,7 @@ func TestUnavailableLineNeedsAnOutage(t *testing.T) {
 		{"outage-between-requests.toml", []string{oneWrite, clogged}, 1},
 		{"outage-between-requests.toml", []string{oneWrite, over}, 0},
 		{"no-faults.toml", nil, 0},
-		{"no-faults.toml", []string{"num_clients=1", `storage.tail={rate=0.3, by="800ms"}`}, 1},
+		{"no-faults.toml", []string{"num_clients=1", `storage.tail={rate=0.03, by="800ms"}`}, 1},
 		{"long-cut.toml", nil, 0},
 		{"lease-drift", nil, 0},
 		{"minority-read-stale", nil, 0},
