@@ -1,0 +1,27 @@
+package lab
+
+import (
+	"testing"
+
+	"raftkv/sim/scenario"
+)
+
+// TestElectionAfterAMissedChange checks that a majority elects a leader although a running server
+// has missed a membership change.
+func TestElectionAfterAMissedChange(t *testing.T) {
+	var l Lab
+	for _, name := range []string{
+		"zoo/hunts/unknown-successor", "zoo/hunts/term-race", "zoo/hunts/stale-learner",
+		"liveness/mixed-pre-vote", "liveness/removed-rival",
+	} {
+		s, err := scenario.Find("../../../testdata/" + name + ".toml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for seed := range uint64(20) {
+			if r := l.Run(s.Scenario, seed, nil); r.Status != Pass || len(r.Excused) > 0 {
+				t.Errorf("%s, seed %d: got %v, with the excuses %v", name, seed, r.Status, r.Excused)
+			}
+		}
+	}
+}
