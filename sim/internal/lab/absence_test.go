@@ -7,12 +7,12 @@ import (
 )
 
 // TestElectionAfterAMissedChange checks that a majority elects a leader although a running server
-// has missed a membership change.
+// has missed a membership change, and that the rules for that case keep a lease safe.
 func TestElectionAfterAMissedChange(t *testing.T) {
 	var l Lab
 	for _, name := range []string{
 		"zoo/hunts/unknown-successor", "zoo/hunts/term-race", "zoo/hunts/stale-learner",
-		"liveness/mixed-pre-vote", "liveness/removed-rival",
+		"liveness/mixed-pre-vote", "liveness/removed-rival", "liveness/old-pre-vote",
 	} {
 		s, err := scenario.Find("../../../testdata/" + name + ".toml")
 		if err != nil {
