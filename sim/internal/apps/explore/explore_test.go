@@ -11,6 +11,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // clustersOf returns the keys of the clusters that a search finds, under every renaming.
@@ -258,9 +259,11 @@ var sizes = []struct {
 }
 
 // TestSizes checks that Scope.Size estimates each count in sizes to within a factor of ten. It also
-// reruns the smaller searches, which must find exactly the listed count.
+// reruns the smaller searches, which must find about the listed count. The exact counts depend on
+// raft/, and are in the golden file and in the table of proofs.
 func TestSizes(t *testing.T) {
-	limit := deeptest.Of[uint64](1_300, 100_000)
+	const quick = 1_300
+	limit := deeptest.Of[uint64](quick, 100_000)
 	for _, size := range sizes {
 		if got := size.scope.Size(); got > 10*size.states || size.states > 10*got {
 			t.Errorf("%v: an estimate of %d states, want about %d", &size.scope, got, size.states)
@@ -268,8 +271,12 @@ func TestSizes(t *testing.T) {
 		if size.states > limit {
 			continue
 		}
-		if got := Explore(size.scope, Options{}); got.States != size.states || !got.Done {
-			t.Errorf("%v: %d states, want %d", &size.scope, got.States, size.states)
+		got := Explore(size.scope, Options{})
+		if 2*got.States > 3*size.states || 2*size.states > 3*got.States || !got.Done {
+			t.Errorf("%v: %d states, want about %d", &size.scope, got.States, size.states)
+		}
+		if size.states <= quick {
+			golden.Printf(t, "%v: %d states", &size.scope, got.States)
 		}
 	}
 	endless := Scope{Servers: ServersMax, Terms: TermsMax, Commands: countMax, Reads: countMax}
