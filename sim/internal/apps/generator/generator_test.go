@@ -54,7 +54,6 @@ var excluded = map[string]string{
 	"fault.call":            "it belongs to an action",
 	"fault.matching":        "only a whole server has file calls and output",
 	"fault.file":            "only the user knows the names of a server's files",
-	"fault.linger":          "it is generated only for whole servers",
 	"fault.peer":            "it belongs to an action",
 	"fault.do=upgrade":      "it needs a whole server with two versions",
 	"fault.at_line":         "only stall has it",
