@@ -195,6 +195,42 @@ func TestInspector_KnowsWhatEachReadMustSee(t *testing.T) {
 	}
 }
 
+// Each step is correct, and becomes faulty if its output does not arm the timer.
+func TestInspector_FindsATimerThatIsNotStarted(t *testing.T) {
+	timeout := func(timer raft.Timer) raft.Input { return raft.Input{Type: raft.Timeout, Timer: timer} }
+	for _, c := range []struct {
+		name  string
+		s     *subject
+		in    raft.Input
+		timer raft.Timer
+	}{
+		{"election", followerIn(t, 2), timeout(raft.ElectionTimer), raft.ElectionTimer},
+		{"heartbeat", settledLeader(t, raft.Options{}), timeout(raft.HeartbeatTimer), raft.HeartbeatTimer},
+		{
+			"quorum check", settledLeader(t, raft.Options{CheckQuorum: true}), timeout(raft.ElectionTimer),
+			raft.ElectionTimer,
+		},
+		{
+			"transfer", settledLeader(t, raft.Options{}), raft.Input{Type: raft.TransferLeadership, Target: 2},
+			raft.TransferTimer,
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var i raft.Inspector
+			var out raft.Output
+			i.Before(&c.s.Node, &c.in)
+			c.s.Node.Step(&c.in, &out)
+			if err := i.After(&c.s.Node, &out); err != nil {
+				t.Fatal(err)
+			}
+			out.Arm &^= 1 << c.timer
+			if err := i.After(&c.s.Node, &out); err == nil || !strings.Contains(err.Error(), c.timer.String()) {
+				t.Errorf("got %v, want an error about the %v timer", err, c.timer)
+			}
+		})
+	}
+}
+
 // failsWith checks that err mentions the space-separated values. It compares the message with the golden file of t,
 // which -update rewrites.
 func failsWith(t *testing.T, err error, values string) {
