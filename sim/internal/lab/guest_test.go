@@ -68,6 +68,7 @@ func TestAVerdictNamesItsGuest(t *testing.T) {
 	r := new(Lab).Run(s, 1, nil)
 	off := []string{
 		"append_goes_on", "valid_state", "log_bounded", "follower_waits", "pre_vote_up_to_date", "learner_caught_up",
+		"server_complies",
 	}
 	if g := r.Guest; g.Protocol != "wrapped" || !slices.Equal(g.Without, []string{"retained_max", "snapshot_chunk"}) ||
 		len(g.Unchecked) != len(off) || !slices.Equal(r.names(check.Off), off) {

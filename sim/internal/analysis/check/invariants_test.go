@@ -9,7 +9,13 @@ import (
 )
 
 // TestInvariantVerdicts checks the pairs of good and bad scripts (see [twinCase]) for the invariants.
-func TestInvariantVerdicts(t *testing.T) { testCases(t, invariantCases, checkServers) }
+// Unlike the records of raftkv/raft, these may show a request for a change before the entry that it causes, so
+// ServerComplies is left to obligationCases.
+func TestInvariantVerdicts(t *testing.T) {
+	testCases(t, invariantCases, func(records []record.Record) *Checker {
+		return checkWithout(noClients.With(ServerComplies), records)
+	})
+}
 
 // invariantCases covers the invariants. They are all enabled, so the scripts include every message
 // and write. Where a check has an exemption for correct behavior, the good script exercises it.
