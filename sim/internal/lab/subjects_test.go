@@ -73,6 +73,8 @@ var exemptTables = []struct{ scenario, text, why string }{
 	{"chaos", "[clock]", "the faults make clocks drift by far more"},
 	{"lease-storm", "drift = ", "no mark tells how wrong a clock is; bugs in leases show what that is for"},
 	{"lease-storm", "[network]", "it makes elections quick, and is no subject itself"},
+	{"read-storm", "[network]", "it makes elections quick and messages late; bugs in reads show what that is for"},
+	{"read-storm", "drift = ", "no mark tells how wrong a clock is"},
 	{"log-storm", "[network]", "it makes more of what the nemesis makes too"},
 	{"log-storm", "[clock]", "no mark tells how wrong a clock is"},
 	{"squall", "[network]", "it makes more of what the nemesis makes too"},
