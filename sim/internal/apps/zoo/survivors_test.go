@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -42,6 +43,13 @@ var (
 //
 // The surviving mutants must be classified manually as equivalent, as affecting only performance,
 // or as gaps in the checks. The test resumes from the results already in the file.
+//
+// To measure the detection rate of the scenario stress alone, on a random sample of the mutants:
+//
+//	go test ./sim/internal/apps/zoo -run Mutants -v -timeout 0 -mutate raft/ -sample 300 -stress 2000 -survivors FILE
+//
+// The test then ends with the rate and a list of the survivors. Use a new file after a change of
+// the source or of -stress.
 func TestMutants(t *testing.T) {
 	if *isChild {
 		serveMutants(t)
@@ -67,7 +75,12 @@ func TestMutants(t *testing.T) {
 	}
 	defer file.Close()
 	h := mutationRun{program: buildMutants(t, &all), mutants: mutants, known: string(known), file: file}
-	h.run(t)
+	numbers := sampleMutants(len(mutants), *sampleSize, *sampleSeed)
+	h.run(t, numbers)
+	if *searchSeeds > 0 {
+		t.Log(h.summary(numbers))
+		return
+	}
 	h.test(t)
 }
 
@@ -87,12 +100,18 @@ func (h *mutationRun) record(number int, result string) {
 	h.file.WriteString(line)
 }
 
-// run runs the simulations for every mutant that is not yet in the file.
-func (h *mutationRun) run(t *testing.T) {
+// result returns the first result that the file has for a mutant, or "".
+func (h *mutationRun) result(number int) string {
+	_, rest, _ := strings.Cut(h.known, h.mutants[number-1].String()+"\t")
+	result, _, _ := strings.Cut(rest, "\n")
+	return result
+}
+
+// run runs the simulations for each of the given mutants that is not yet in the file.
+func (h *mutationRun) run(t *testing.T, numbers []int) {
 	var left []int
-	for i := range h.mutants {
-		number := i*stride%len(h.mutants) + 1
-		if !strings.Contains(h.known, h.mutants[number-1].String()+"\t") {
+	for _, number := range numbers {
+		if h.result(number) == "" {
 			left = append(left, number)
 		}
 	}
@@ -102,7 +121,7 @@ func (h *mutationRun) run(t *testing.T) {
 			left = left[1:]
 		}
 		if err := h.program.runMutants(t, left, report); err != nil && len(left) > 0 {
-			report(err.Error()) // the mutant crashed the process
+			report(abortedResult + err.Error()) // the mutant crashed the process
 		}
 	}
 }
@@ -148,10 +167,6 @@ func (p Program) firstTest(t *testing.T, dir string, number int) string {
 
 var failedTest = regexp.MustCompile(`--- FAIL: (\w+)`)
 
-// stride is a prime used to shuffle the mutants, so that even a partial run samples all of the
-// code.
-const stride = 99_991
-
 // buildMutants builds this package's test binary with all mutants.
 func buildMutants(t *testing.T, all *Bug) Program {
 	p := Program{dir: t.TempDir()}
@@ -184,7 +199,7 @@ func (p Program) compile(t *testing.T, dir, program string) {
 // returns an error if a mutant crashes the process.
 func (p Program) runMutants(t *testing.T, numbers []int, report func(result string)) error {
 	c := p.command(t.Context(), "-test.run=^TestMutants$", "-test.timeout=0", "-hunter", "-turns",
-		strconv.FormatUint(*stressSeeds, 10))
+		strconv.FormatUint(*stressSeeds, 10), "-stress", strconv.FormatUint(*searchSeeds, 10))
 	c.Stdin = strings.NewReader(strings.Trim(fmt.Sprint(numbers), "[]"))
 	output, err := c.StdoutPipe()
 	if err != nil {
@@ -193,24 +208,34 @@ func (p Program) runMutants(t *testing.T, numbers []int, report func(result stri
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
+	var other []string
 	for lines := bufio.NewScanner(output); lines.Scan(); {
 		if result, found := strings.CutPrefix(lines.Text(), resultPrefix); found {
 			report(result)
+		} else {
+			other = append(other, lines.Text())
 		}
 	}
 	err = c.Wait()
 	if t.Context().Err() != nil {
 		t.Fatal(t.Context().Err())
 	}
+	if !slices.Contains(other, baselinePassed) {
+		t.Fatalf("the runs without a mutant fail: %v\n%s", err, strings.Join(other, "\n"))
+	}
 	return err
 }
 
 // resultPrefix starts each line on which the child process reports a mutant's result. The result
 // starts with undetected if the mutant survived, and equals unreached if the mutant affects no run.
+// It starts with abortedResult if the mutant exceeded a limit of this test or crashed the process. The
+// line baselinePassed precedes all results.
 const (
-	resultPrefix = "noticed by: "
-	undetected   = "NOTHING: "
-	unreached    = undetected + "no run can show it"
+	baselinePassed = "the correct code passes"
+	abortedResult  = "ABORTED: "
+	resultPrefix   = "noticed by: "
+	undetected     = "NOTHING: "
+	unreached      = undetected + "no run can show it"
 )
 
 // A baselineRun is a run on which mutants are tested, together with its result on the correct code.
@@ -226,8 +251,15 @@ type baselineRun struct {
 // and prints the result of each.
 func serveMutants(t *testing.T) {
 	var began atomic.Int64
-	runs := baselineRuns(t)
-	began.Store(time.Now().UnixNano())
+	plan := mixedRuns
+	if *searchSeeds > 0 {
+		plan = stressRuns
+	}
+	runs := plan(t)
+	runBaseline(t, runs)
+	fmt.Println(baselinePassed)
+	beginRun := func() { began.Store(time.Now().UnixNano()) }
+	beginRun()
 	go enforceLimits(&began)
 	numbers := bufio.NewScanner(os.Stdin)
 	numbers.Split(bufio.ScanWords)
@@ -236,12 +268,11 @@ func serveMutants(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		began.Store(time.Now().UnixNano())
-		fmt.Println(resultPrefix + tryMutant(runs, number))
+		fmt.Println(resultPrefix + tryMutant(runs, number, beginRun))
 	}
 }
 
-// enforceLimits exits the process if a mutant uses too much memory or time.
+// enforceLimits exits the process if a run uses too much memory or time.
 func enforceLimits(began *atomic.Int64) {
 	for range time.Tick(time.Second / 4) {
 		var m runtime.MemStats
@@ -252,9 +283,8 @@ func enforceLimits(began *atomic.Int64) {
 	}
 }
 
-// baselineRuns runs the correct code on a mix of scenarios like that of [blindStages] and returns
-// the runs.
-func baselineRuns(t *testing.T) (runs []*baselineRun) {
+// mixedRuns returns the runs of a mix of scenarios like that of [blindStages].
+func mixedRuns(t *testing.T) (runs []*baselineRun) {
 	const few = 3
 	add := func(names []string, first, last uint64, set ...scenario.Assignment) {
 		for seed := first; seed <= last; seed++ {
@@ -272,7 +302,15 @@ func baselineRuns(t *testing.T) (runs []*baselineRun) {
 	add(scenarios.Sound()[len(storms):], 1, few)
 	add(storms, few+1, *stressSeeds)
 	add([]string{chaos, "membership-storm"}, 1, 2*few, scenario.Assignment{Key: "protocol", Value: "multipaxos"})
-	l := new(lab.Lab)
+	return runs
+}
+
+// newMutationLab returns a Lab that computes only what mutation testing compares.
+func newMutationLab() *lab.Lab { return &lab.Lab{Unread: lab.Unread{Marks: true, Numbers: true}} }
+
+// runBaseline runs the correct code, and records in each run which mutants would change it.
+func runBaseline(t *testing.T, runs []*baselineRun) {
+	l := newMutationLab()
 	for _, c := range runs {
 		clear(mutation.Differs[:])
 		mutation.Left = 0
@@ -280,10 +318,9 @@ func baselineRuns(t *testing.T) (runs []*baselineRun) {
 		c.differs, c.choices = mutation.Differs, -mutation.Left
 		c.baseline = summaryOf(&r)
 		if r.Status != lab.Pass {
-			t.Errorf("%s with seed %d: the correct code is %s", c.scenario.Name, c.seed, r.Status)
+			t.Fatalf("%s with seed %d: the correct code is %s", c.scenario.Name, c.seed, r.Status)
 		}
 	}
-	return runs
 }
 
 // A runSummary holds the values that are compared between two runs, or their sums over several
@@ -304,7 +341,7 @@ func (r *runSummary) add(other runSummary) {
 // These constants limit the testing of one mutant. Only the runs that the mutant affects are
 // repeated: the first firstRuns of them, and a sample of sampledRuns from the rest. If the first
 // equivalentAfter runs all produce the baseline's trace, the mutant is considered equivalent to the
-// correct code.
+// correct code. With -stress, all affected runs are repeated, so that the result is that of a sweep.
 const (
 	firstRuns       = 200
 	sampledRuns     = 200
@@ -319,7 +356,7 @@ func runsFor(runs []*baselineRun, number int) (chosen []*baselineRun, affected i
 		}
 	}
 	affected = len(chosen)
-	if rest := affected - firstRuns; rest > sampledRuns {
+	if rest := affected - firstRuns; rest > sampledRuns && *searchSeeds == 0 {
 		for i := range sampledRuns {
 			chosen[firstRuns+i] = chosen[firstRuns+i*rest/sampledRuns]
 		}
@@ -329,18 +366,21 @@ func runsFor(runs []*baselineRun, number int) (chosen []*baselineRun, affected i
 }
 
 // tryMutant tests a mutant and describes the run that detected it. If the mutant survived,
-// tryMutant describes its effect on the runs instead.
-func tryMutant(runs []*baselineRun, number int) string {
+// tryMutant describes its effect on the runs instead. It calls beginRun before each run.
+func tryMutant(runs []*baselineRun, number int, beginRun func()) string {
 	var mutants, baseline runSummary
-	l := new(lab.Lab)
+	l := newMutationLab()
 	runs, affected := runsFor(runs, number)
 	differing := 0
 	for i, c := range runs {
-		if i == equivalentAfter && differing == 0 {
+		if i == equivalentAfter && differing == 0 && *searchSeeds == 0 {
 			break
 		}
+		beginRun()
 		r, panicText := c.run(l, number)
 		switch {
+		case mutation.Left <= 0:
+			return fmt.Sprintf(abortedResult+"%s %d: far more work than the correct code", c.scenario.Name, c.seed)
 		case panicText != "":
 			return fmt.Sprintf("%s %d: %s", c.scenario.Name, c.seed, panicText)
 		case r.Violation != nil && r.Status == lab.Violated:
@@ -373,7 +413,7 @@ func (c *baselineRun) run(l *lab.Lab, number int) (r lab.Result, panicText strin
 		mutation.Chosen = 0
 		if value := recover(); value != nil {
 			panicText = fmt.Sprint(value)
-			*l = lab.Lab{} // the panic left the Lab in an inconsistent state
+			*l = *newMutationLab() // the panic left the Lab in an inconsistent state
 		}
 	}()
 	return l.Run(c.scenario, c.seed, nil), ""
