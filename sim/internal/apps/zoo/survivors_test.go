@@ -385,6 +385,8 @@ func tryMutant(runs []*baselineRun, number int, beginRun func()) string {
 			return fmt.Sprintf("%s %d: %s", c.scenario.Name, c.seed, panicText)
 		case r.Violation != nil && r.Status == lab.Violated:
 			return fmt.Sprintf("%s %d: %v", c.scenario.Name, c.seed, r.Violation.Check)
+		case r.Status == lab.Undecided:
+			return fmt.Sprintf(abortedResult+"%s %d: the run is inconclusive", c.scenario.Name, c.seed)
 		case r.Status != lab.Pass:
 			return fmt.Sprintf("%s %d: %s %s", c.scenario.Name, c.seed, r.Status, strings.Join(r.Unmet, "; "))
 		case r.Hash != c.baseline.hash:
