@@ -52,6 +52,7 @@ func TestAGuestHasTheSameRuns(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := builtIn(t, name)
 			s.Cluster.Ranges.Serial, s.Cluster.Ranges.SnapshotFile = world.Range{}, world.Range{}
+			s.Cluster.Server.Raft.FollowerReads = false // no guest has them
 			own := l.Run(s, 42, nil)
 			s.Cluster.Server.Protocol = "wrapped"
 			if as := l.Run(s, 42, nil); as.Hash != own.Hash {
