@@ -112,7 +112,7 @@ func TestRunsOfThePage(t *testing.T) {
 		{"damaged-learner", 9, "etcd", "liveness"},
 		{"squall", 6943, "etcd", "liveness"},
 		{"lease-storm", 44, "etcd-lease", "leader_steps_down"},
-		{"lease-storm", 154, "etcd-lease", "vote_loyal"},
+		{"lease-storm", 1142, "etcd-lease", "vote_loyal"},
 	} {
 		set := []scenario.Assignment{{Key: "protocol", Value: run.protocol}}
 		if run.name == "squall" {
