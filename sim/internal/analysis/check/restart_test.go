@@ -24,6 +24,17 @@ var restartCases = []twinCase{
 		first: site{Durability, record.Recovered, n1},
 	},
 	{
+		name: "a disk may still report the log that a snapshot file has overtaken",
+		good: func(s *script) { s.restartsWithOlderLog(); s.persists(n1) },
+		bad: func(s *script) {
+			s.restartsWithOlderLog()
+			s.writesVote(n1, 1, n1)
+			s.persists(n1)
+		},
+		fails: SetOf(Durability),
+		first: site{Durability, record.Persisted, n1},
+	},
+	{
 		name: "a disk gives back the newest snapshot that it held",
 		good: func(s *script) { s.twoSnapshots(); s.restartsWith(n1, snapshot3) },
 		bad: func(s *script) {
@@ -153,4 +164,13 @@ func (s *script) restartsWithOverlap(second string) {
 	s.recoversSnapshot(n1, snapshot3)
 	s.recovers(n1, 2, 1, second)
 	s.recovers(n1, 3, 1, "y")
+}
+
+// restartsWithOlderLog restarts n1 from a snapshot through entry 3, with a disk whose log ends with
+// entry 2.
+func (s *script) restartsWithOlderLog() {
+	s.bootstrapThree()
+	s.compacts(n1, snapshot3, 3)
+	s.restartsWith(n1, snapshot3)
+	s.disks[n1].last = 2
 }
