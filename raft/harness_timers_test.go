@@ -35,7 +35,7 @@ type timers struct {
 	arm, draw raft.TimerSet // not yet seen by a pacer
 }
 
-// note processes the output of a step, in which the timer expired, if not 0, has expired.
+// note processes the output of a step. The argument expired is the timer that caused the step, or 0.
 func (t *timers) note(expired raft.Timer, out *raft.Output) {
 	t.running = t.running&^(1<<expired) | out.Arm
 	t.arm, t.draw = t.arm|out.Arm, t.draw|out.Draw

@@ -15,7 +15,7 @@ import (
 )
 
 // The properties in this file follow from what the figures mean. Unlike the oracle, they know none
-// of the rules by which a wait is excused.
+// of the rules that exclude a wait.
 
 func drawMillis(t *rapid.T, label string, from, to int) vtime.Duration {
 	return vtime.Duration(rapid.IntRange(from, to).Draw(t, label)) * ms

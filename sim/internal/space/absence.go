@@ -3,8 +3,8 @@ package space
 import "raftkv/sim/internal/vtime"
 
 // missChange isolates the odd server until the end, while the other founders are replaced or lost.
-// It then knows none of the other voters, so only its responses tell them its term. It times out
-// sooner than they do, or may still believe that it is the leader.
+// It then knows none of the running voters, so they learn its term only from its responses. It
+// times out sooner than they do, or may still believe that it is the leader.
 //
 // Other faults seldom lead there, because the nemesis keeps a majority of every configuration.
 func (s *sampler) missChange(start vtime.Duration) {

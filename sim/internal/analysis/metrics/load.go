@@ -48,8 +48,8 @@ func (l *Load) Observe(r *record.Record) {
 }
 
 // Window returns the time for which load was offered in a run that has lasted until now. It begins
-// with the first arrival or, in a closed loop, with the latency of the first request. It lasts
-// until every due request has ended. Healing ends it too, because a healed network has no limits.
+// when the first request is due, but a closed loop excludes startup. It lasts until every due
+// request has ended. Healing ends it too, because a healed network has no limits.
 func (l *Load) Window(now vtime.Time) vtime.Duration {
 	if l.Sent == 0 {
 		return 0
