@@ -14,7 +14,7 @@ import (
 
 const oneKey = "The checker keeps one history per key, and sees only a digest of the store. It would therefore " +
 	"report a correct operation on a second key as a violation, and miss its bugs. See \"Adding an operation\" in " +
-	"sim/docs/testing/changing-raft.md"
+	"sim/docs/internals.md"
 
 // An applier applies a command to a store, like [kv.Store.Apply].
 type applier func(*kv.Store, kv.Command) kv.Result
