@@ -14,9 +14,9 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-const machines = "../docs/testing/sweeps.md"
+const machines = "../docs/testing/shards.md"
 
-// recipe returns the first fenced block under the given heading in the manual's page on sweeps. It
+// recipe returns the first fenced block under the given heading in the manual's page on shards. It
 // adapts the block to run a short sweep in which some runs fail.
 func recipe(t *testing.T, heading string) string {
 	t.Helper()
@@ -93,7 +93,7 @@ func (s site) expectReportOn(seeds, merge string) {
 
 const mergeAll = "sim merge lines/*.jsonl"
 
-// TestOneCommand runs the first recipe in the manual's page on sweeps, with a job array that starts
+// TestOneCommand runs the first recipe in the manual's page on shards, with a job array that starts
 // at index 0.
 func TestOneCommand(t *testing.T) {
 	deeptest.Only(t, "it runs a sweep in many processes")
