@@ -185,27 +185,26 @@ func readPage(t *testing.T, name string) string {
 func TestStressRate(t *testing.T) {
 	bugs, power := loadZoo(t)
 	page := readPage(t, "sim/docs/validation.md")
-	detected, total := map[bool]int{}, map[bool]int{} // by whether the bug is in the simulator
+	detected, total := 0, 0
 	for _, b := range bugs {
 		if b.isInGuest() {
 			continue
 		}
 		inSimulator := slices.ContainsFunc(b.Changes, func(c Change) bool { return strings.HasPrefix(c.File, "sim/") })
-		total[inSimulator]++
+		total++
 		switch f := power.progress(b.Name, Stress); {
 		case isInTime(&f):
-			detected[inSimulator]++
+			detected++
+		case inSimulator:
+			t.Errorf("stress misses %s, but validation.md says that all misses are in raft/ or kv/", b.Name)
 		case f.Runs == 0 || f.Cut:
 			t.Errorf("%s has no complete search for %s in stress", powerFile, b.Name)
 		case !strings.Contains(page, "`"+b.Name+"`"):
 			t.Errorf("validation.md does not say why stress misses %s", b.Name)
 		}
 	}
-	for _, inSimulator := range []bool{false, true} {
-		want := fmt.Sprintf("| %d of %d |", detected[inSimulator], total[inSimulator])
-		if !strings.Contains(page, want) {
-			t.Errorf("validation.md lacks the cell %s", want)
-		}
+	if want := fmt.Sprintf("| %d of %d |", detected, total); !strings.Contains(page, want) {
+		t.Errorf("validation.md lacks the cell %s", want)
 	}
 }
 
