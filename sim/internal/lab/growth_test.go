@@ -59,3 +59,36 @@ func workOf(b *testing.B, s *scenario.Scenario) *work {
 func (w *work) exponent(since *work) float64 {
 	return math.Log(w.nanoseconds/since.nanoseconds) / math.Log(w.records/since.records)
 }
+
+// BenchmarkClients runs the default scenario as sim run does, with the extra search for a
+// linearization. The metric "ratio" is the time relative to that for a tenth of the clients.
+func BenchmarkClients(b *testing.B) {
+	var previous, current float64
+	for clients := 1; clients <= 1000; clients *= 10 {
+		b.Run(fmt.Sprint(clients), func(b *testing.B) {
+			s := builtInWith(b, "default", fmt.Sprint("num_clients=", clients))
+			for seed := uint64(0); b.Loop(); seed++ {
+				(&Lab{Thorough: true}).Run(s, seed, nil)
+			}
+			if current = float64(b.Elapsed()) / float64(b.N); previous != 0 {
+				b.ReportMetric(current/previous, "ratio")
+			}
+		})
+		previous = current
+	}
+}
+
+// TestExtraSearchIsBounded uses allocations as a measure of work that does not depend on the
+// machine. A search that is abandoned must not count, or make the run inconclusive.
+func TestExtraSearchIsBounded(t *testing.T) {
+	for clients, want := range map[int]uint64{3: 15, 300: 0} {
+		s := builtInWith(t, "default", fmt.Sprint("num_clients=", clients))
+		var r Result
+		l := Lab{Thorough: true}
+		allocations := int(testing.AllocsPerRun(1, func() { r = l.Run(s, 1, nil) }))
+		if r.Status != Pass || r.Searched != want || allocations > 500*r.Ops.Total {
+			t.Errorf("%d clients: %v after %d allocations, with %d requests searched; want %d",
+				clients, r.Status, allocations, r.Searched, want)
+		}
+	}
+}

@@ -33,9 +33,10 @@ func (c *linearizabilityChecker) reset(f family) {
 // requests than this is not searched if its log order is already a valid linearization.
 const maxSearchRequests = 5_000
 
-// modifiedKeyBudget limits those extra searches for a key that appends or other modifiers change.
-// Every order of such requests leaves another value, so a few pending ones exhaust any budget.
-const modifiedKeyBudget = 20_000
+// extraSearchSteps is the budget of an extra search for each request in the key's history. The
+// number of orders is exponential in the number of concurrent requests, so a busy key exhausts any
+// budget, and the verdict does not need the result.
+const extraSearchSteps = 100
 
 // finish runs a full search for each key whose log order is not a valid linearization. If searchAll
 // is set, it searches the other keys too.
@@ -119,21 +120,24 @@ func returned(o *record.Operation) bool { return o.Returned != 0 && o.Outcome.An
 func (c *linearizabilityChecker) checkKey(key uint32, requests []*request) bool {
 	w, known := c.window(key, requests)
 	unexplained := c.keys.all[key].unexplained
-	isModifier := func(o *record.Operation) bool { return w.Model.Row(o.Action).IsModifier() }
-	if !unexplained && slices.ContainsFunc(w.Requests, isModifier) {
-		w.Budget = min(w.Budget, modifiedKeyBudget)
+	if !unexplained {
+		w.Budget = min(w.Budget, extraSearchSteps*uint64(len(w.Requests)))
 	}
 	result := linearizability.Abandoned
 	if known && (unexplained || len(w.Requests) <= maxSearchRequests) {
 		result = w.Search()
-		c.searched += uint64(len(w.Requests))
 	}
-	if result != linearizability.Impossible {
-		if result == linearizability.Abandoned && unexplained {
+	if result == linearizability.Abandoned {
+		if unexplained {
 			c.undecided = c.undecided.With(Linearizability)
 		}
 		return true
 	}
+	c.searched += uint64(len(w.Requests))
+	if result == linearizability.Found {
+		return true
+	}
+	w.Budget = c.budget // the verdict names the culprit
 	culprit := w.FirstImpossible()
 	current := c.recordPosition
 	c.recordPosition = recordPosition{culprit.Event, culprit.ReturnedAt, record.Finished}
