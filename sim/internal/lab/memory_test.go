@@ -44,3 +44,29 @@ func TestALongRunNeedsNoMoreMemory(t *testing.T) {
 		t.Errorf("the heap grew from %d to %d bytes", short, long)
 	}
 }
+
+// TestServersShareEqualSnapshots compares the memory of a run with that of one in which each of the
+// five servers encodes its snapshots differently.
+func TestServersShareEqualSnapshots(t *testing.T) {
+	heap := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	held := func(distinct bool) int64 {
+		s := parse(t, "snapshots", fmt.Sprintf(`
+raft.snapshot_every = 5
+caller.distinct_snapshots = %t
+workload = {requests_per_client = 80, mix = {write = 1}, keys = {count = 40}, value_size = "10KB"}`, distinct))
+		before, l := heap(), new(Lab)
+		if r := l.Run(s, 1, nil); r.Status != Pass {
+			t.Fatalf("the run is %v: %v", r.Status, r.Violation)
+		}
+		defer runtime.KeepAlive(l)
+		return heap() - before
+	}
+	if distinct, equal := held(true), held(false); equal > distinct/2 {
+		t.Errorf("equal snapshots take %d KB, and distinct ones %d KB", equal>>10, distinct>>10)
+	}
+}

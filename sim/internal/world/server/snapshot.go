@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"math"
+	"unique"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/record"
@@ -15,6 +16,8 @@ type snapshot struct {
 	raft.Snapshot        // zero if no snapshot is in progress
 	write         uint64 // number of the write that contains it; 0 until written
 	buffer        []byte // reused for encoding the store
+
+	interned unique.Handle[string] // keeps the last large snapshot available to other servers
 
 	// These fields are used instead of write if the disk has a separate snapshot file.
 	file        fileState
@@ -36,6 +39,19 @@ const (
 // clear clears the snapshot in progress, after a crash or once the protocol has received it.
 func (s *snapshot) clear() {
 	s.Snapshot, s.write, s.file, s.manual = raft.Snapshot{}, 0, 0, false
+}
+
+// internedMin is the size in bytes from which sharing a snapshot is worth the time to hash it.
+const internedMin = 16 << 10
+
+// encoded returns the contents of s.buffer. Equal snapshots of different servers share their
+// memory, because each disk keeps all those that it has written since the first entry of its log.
+func (s *snapshot) encoded() string {
+	if len(s.buffer) < internedMin {
+		return string(s.buffer)
+	}
+	s.interned = unique.Make(string(s.buffer))
+	return s.interned.Value()
 }
 
 func (s *snapshot) isUnwritten() bool {
@@ -76,7 +92,7 @@ func (s *Server) takeSnapshot() EffectKind {
 	taken.buffer = s.encodeStore(taken.buffer[:0])
 	taken.Snapshot = raft.Snapshot{
 		LogState: s.lastApplied(),
-		Data:     string(taken.buffer), Membership: s.driver.appliedMembership(),
+		Data:     taken.encoded(), Membership: s.driver.appliedMembership(),
 	}
 	event := s.snapshotRecord(record.SnapshotTaken, &taken.Snapshot)
 	event.Term = s.recorded.term
