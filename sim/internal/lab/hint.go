@@ -68,7 +68,8 @@ func (repeater) hints(l *Lab, s *scenario.Scenario, r *Result) (hints []Hint) {
 	}
 	for _, h := range []*Hint{
 		l.incompleteChangeHint(s, r), cmp.Or(l.idleClusterHint(s, r), l.shortLoadHint(s, r)),
-		l.lanesHint(s, r), l.lateScriptHint(s), l.idleRestoreHint(), l.releaseHint(r),
+		l.lanesHint(s, r), l.lateScriptHint(s), l.unsentScriptHint(),
+		l.idleRestoreHint(), l.releaseHint(r),
 	} {
 		if h != nil {
 			hints = append(hints, *h)

@@ -50,3 +50,15 @@ func (c *Client) Unsent(until vtime.Time) (count uint32) {
 	}
 	return count + c.Queued()
 }
+
+// ScriptedWait returns the wait of the client's request with the given index in the script. It
+// returns false if that request has begun.
+func (c *Client) ScriptedWait(index int) (_ Wait, isUnsent bool) {
+	l := &c.Lanes[0] // a scripted client has only one
+	isNext := index == c.next && l.isAssigned
+	hadSession := !c.config.UsesSessions() || l.session != 0 && !l.request.OpensSession()
+	return Wait{
+		Due: c.config.Script[index].At, IsScripted: true, Index: index,
+		ForClient: !isNext, ForLeader: isNext && hadSession && l.wait.ForLeader,
+	}, index >= c.next
+}

@@ -1,0 +1,75 @@
+package lab
+
+import (
+	"fmt"
+	"slices"
+
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// lateScriptHint returns a hint that lists the scripted requests that were sent late, or nil.
+func (l *Lab) lateScriptHint(s *scenario.Scenario) *Hint {
+	var late []string
+	for _, request := range world.DelaysOf(l.world).Scripted {
+		if l.isRoutine(request, s.Cluster.Client.Timeout) {
+			continue
+		}
+		late = append(late, fmt.Sprintf("workload.script[%d], due at %s, waited %s for %s",
+			request.Index, formatTime(request.Due), formatDuration(request.Sent.Sub(request.Due)),
+			awaited(request.Wait)))
+	}
+	if len(late) == 0 {
+		return nil
+	}
+	return &Hint{Says: "The script was not sent on time: " + joinFirstFew(late) +
+		". A request's timeout and give_up start only when it is sent."}
+}
+
+// isRoutine reports whether a request has waited only for startup, for a session, or for an earlier
+// one with the same time, and neither a timeout nor a fault has prolonged that. Many scripts have
+// such requests.
+func (l *Lab) isRoutine(r world.LateRequest, timeout vtime.Duration) bool {
+	isStartup := world.DelaysOf(l.world).IsStartup(r.Due)
+	intervenes := func(fault record.Record) bool { return r.Due < fault.At && fault.At <= r.Sent }
+	isPlanned := (!r.ForClient || r.IsSequel) && !r.ForLeader
+	return (isStartup || isPlanned) && r.Sent.Sub(r.Due) < timeout &&
+		!slices.ContainsFunc(l.faults, intervenes)
+}
+
+// unsentScriptHint returns a hint that lists the scripted requests that were never sent, or nil.
+func (l *Lab) unsentScriptHint() *Hint {
+	var unsent []string
+	end, advice := world.LastDue(l.world), ""
+	for _, wait := range world.UnsentScript(l.world) {
+		why := "was still waiting for " + awaited(wait)
+		if wait.Due >= end {
+			why = "came too late"
+		}
+		unsent = append(unsent, fmt.Sprintf("workload.script[%d], due at %s, %s",
+			wait.Index, formatTime(wait.Due), why))
+		if wait.ForLeader {
+			advice = ` To send a request although there is no leader, add a server to it, ` +
+				`as in via = "n1".`
+		}
+	}
+	if len(unsent) == 0 {
+		return nil
+	}
+	return &Hint{Says: fmt.Sprintf("Part of the script was never sent. The clients stopped at "+
+		"%s: %s.%s", formatTime(end), joinFirstFew(unsent), advice)}
+}
+
+// awaited names what a scripted request has waited for.
+func awaited(w client.Wait) string {
+	switch {
+	case w.ForClient:
+		return "its client, which was busy or stopped"
+	case w.ForLeader:
+		return "a leader"
+	}
+	return "a session"
+}
