@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/apps/results"
@@ -221,10 +222,9 @@ func (o *caseOptions) search(
 	if o.quiet {
 		options.Continue, options.Progress = stop.active, nil
 	}
-	from = o.scenario + " with seed "
+	from = o.runName(s, options.Generator)
 	small, fails := shrink.Shrink(s, *s.Seed, options)
 	if fails {
-		from += strconv.FormatUint(*s.Seed, 10)
 		if note := small.OtherSeedNote(); note != "" {
 			sh.paint("")
 			sh.tell("sim: the original run is %s. %s", from, note)
@@ -243,16 +243,36 @@ func (o *caseOptions) search(
 			sh.tell("sim: the run no longer has its failure, but a similar run fails; " +
 				"shrinking that one")
 			if small, fails = shrink.Shrink(near, *near.Seed, options); fails {
-				return small, from + strconv.FormatUint(*near.Seed, 10), nil
+				return small, "a run similar to " + from, nil
 			}
 		}
 	}
 	if result.Status == lab.Unmet && o.acceptsUnmet {
 		if small, fails = shrink.Script(s, *s.Seed, options); fails {
-			return small, from + strconv.FormatUint(*s.Seed, 10), nil
+			return small, from, nil
 		}
 	}
 	return small, from, o.cannotShrink(&result)
+}
+
+// runName returns the arguments that name the run of s, which generator, if not nil, has generated.
+// They avoid the link results/latest, which the next failing run moves.
+func (o *caseOptions) runName(s, generator *scenario.Scenario) string {
+	name := o.scenario
+	if target, err := filepath.EvalSymlinks(name); err == nil {
+		name = target
+	}
+	if _, isBuiltIn := scenarios.Read(s.Name); isBuiltIn && generator != nil && isSavedRun(name) {
+		name = s.Name
+	}
+	if isSavedRun(name) {
+		return operandWord(name)
+	}
+	words := fmt.Sprintf("%s@%d", operandWord(name), *s.Seed)
+	for _, one := range formatSet(o.allSet) {
+		words += " -set " + text.ShellQuote(one)
+	}
+	return words
 }
 
 // generatorOf returns the scenario that has generated the run s of raftkv/raft, or nil. A saved run
