@@ -61,12 +61,18 @@ func (k *sinks) watch(isFailing func() bool) {
 	}
 }
 
-// markFailure replaces the timeline that is held back with one that marks the violations in result.
-// The run ended or stopped at stop.
-func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.Stop) {
-	if k.held == nil || result.Violation == nil {
-		return
+// conclude completes the timeline of a run that ended or stopped at stop.
+func (k *sinks) conclude(s *scenario.Scenario, result *lab.Result, stop lab.Stop) {
+	if k.timeline != nil {
+		k.timeline.PrintStore(lab.FinalStore(result))
 	}
+	if k.held != nil && result.Violation != nil {
+		k.markFailure(s, result, stop)
+	}
+}
+
+// markFailure replaces the timeline that is held back with one that marks the violations in result.
+func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.Stop) {
 	defer k.shell.during("explaining the failure")()
 	_ = k.timeline.Close() // sinks.close reports the error
 	result.Explain(s)
@@ -89,6 +95,7 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	} else if again.Run(s, result.Seed, printer.Observe).Hash != result.Hash {
 		return // the run is nondeterministic, and the verdict is about the first one
 	}
+	printer.PrintStore(lab.FinalStore(result))
 	_ = printer.Close() // writes to memory
 	k.held.text, k.evidence = marked, result.Evidence(k.shell.width)
 }

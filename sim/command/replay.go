@@ -171,7 +171,7 @@ func (r *replayer) execute(
 	end := r.duringRun(sh, s)
 	moment := walk.To(stop)
 	end()
-	sinks.markFailure(s, resultSoFar(&moment, *s.Seed), stop)
+	sinks.conclude(s, resultSoFar(&moment, *s.Seed), stop)
 	if stop != (lab.Stop{}) {
 		sinks.evidence = "" // the state at the stop follows instead
 	}

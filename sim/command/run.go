@@ -112,7 +112,7 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 		result.Saved = result.Compare(savedIn(o.scenario, file).Saved)
 	}
 	wall := time.Since(begin)
-	sinks.markFailure(s, &result, lab.Stop{})
+	sinks.conclude(s, &result, lab.Stop{})
 	err := sinks.close()
 	if errors.As(err, new(interruption)) {
 		return exitOutput, err

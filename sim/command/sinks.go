@@ -128,7 +128,7 @@ func (k *sinks) addTimeline(sh *shell, s *scenario.Scenario, o timelineOptions, 
 }
 
 // addMarkedTimeline is like addTimeline, but the timeline marks violations unless -v is set. The
-// caller must call [sinks.markFailure] after the run.
+// caller must call [sinks.conclude] after the run.
 func (k *sinks) addMarkedTimeline(
 	sh *shell, s *scenario.Scenario, seed uint64, o timelineOptions, out *bufio.Writer,
 ) {

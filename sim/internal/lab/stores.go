@@ -6,7 +6,9 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
@@ -55,4 +57,36 @@ func (c *storeComparison) difference(vocab *vocabulary.Vocabulary) string {
 	a, b := &c.mismatch[0], &c.mismatch[1]
 	return vocab.Sprintf("after %v, %s", a.Index,
 		inspect.FirstDifference(c.contents[0], c.contents[1], name(a), name(b)))
+}
+
+// FinalStore returns the store with which the timeline of a run ends. r may be nil.
+func FinalStore(r *Result) timeline.Store {
+	if r == nil {
+		return timeline.Store{}
+	}
+	return r.store
+}
+
+// finalStore describes the store of the server that has applied the most entries, among those that
+// are up. A whole server has a store of its own, and a panic may have left a store inconsistent.
+func (l *Lab) finalStore(ending record.Ending) (final timeline.Store) {
+	if _, isWhole := l.explainer.(*wholeExplainer); isWhole || ending == record.Broken {
+		return final
+	}
+	started := l.world.Started()
+	for id := started.Next(raft.None); id != raft.None; id = started.Next(id) {
+		s := l.world.Server(id)
+		if s.State() != server.Down && (final.Server == raft.None || s.Applied() > final.Applied) {
+			final = timeline.Store{Server: id, Applied: s.Applied(), Keys: s.Store().Len()}
+		}
+	}
+	if final.Keys == 0 || final.Keys > timeline.PairsMax {
+		return final
+	}
+	store := l.world.Server(final.Server).Store()
+	for _, key := range store.Keys() {
+		value, _ := store.Lookup(key)
+		final.Pairs = append(final.Pairs, timeline.Pair(key, value))
+	}
+	return final
 }

@@ -81,7 +81,7 @@ func Prefix(s string, limit int) string {
 // TruncateASCII is like [Line], but also escapes non-ASCII characters and truncates the result to
 // limit bytes.
 func TruncateASCII(s string, limit int) string {
-	quoted := strconv.QuoteToASCII(s)
+	quoted := strconv.QuoteToASCII(s[:min(len(s)-1, limit)+1]) // the rest cannot be shown
 	s = quoted[1 : len(quoted)-1]
 	if len(s) > limit {
 		s = s[:limit-3] + "..."

@@ -87,6 +87,12 @@ func (p *columnWriter) row(r row) {
 	p.wrap(r.what, []styledRange{{0, len(r.what), r.whatStyle}})
 }
 
+// lastColumnWidth returns the space for text in a row of a simulated run with the given roles.
+func (p *columnWriter) lastColumnWidth(roles string) int {
+	const gaps = 3 * 2
+	return p.width - whenWidth - len(roles) - p.subjectWidth - gaps
+}
+
 func (p *columnWriter) pad(spaces int) {
 	p.line = append(p.line, strings.Repeat(" ", max(0, spaces))...)
 }

@@ -89,7 +89,7 @@ func (s *Printer) recoveredText(c *step) string {
 		text += s.sprintf("; %v%s %s lost", lost, s.labelOne(lost, c.lastTerm), lost.is())
 	}
 	if c.before.Term > r.Term {
-		text += s.sprintf("; it had not yet persisted %v", c.before.Term)
+		text += s.sprintf("; %v is lost", c.before.Term)
 	}
 	return text
 }
@@ -110,6 +110,7 @@ func (s *Printer) onDisk(r *record.Record) {
 			what += s.sprintf(" (write %d)", r.Number)
 		}
 	case record.LogLost:
+		s.servers[r.Server].lostLog = raft.LogState{Index: r.Index, Term: r.EntryTerm}
 		what = s.sprintf("has lost part of its log (the full log ended with %v of %v)%s; until "+
 			"the log is repaired, %s", r.Index, r.EntryTerm, pick(r.Text == "", "", ": "+textOf(r)),
 			s.vocab.Lacking)
@@ -176,6 +177,7 @@ func (s *Printer) onRun(r *record.Record) {
 			line = line.alert()
 		}
 		s.print(line)
+		s.finished = true
 		return
 	}
 	if r.Kind == record.Healed {

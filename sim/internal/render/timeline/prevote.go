@@ -85,11 +85,26 @@ func (s *Printer) preVoteRetryText(a *attempts, id raft.ServerID, term raft.Term
 		s.votesNeededText(id, a.preVotes[id]), again)
 }
 
-// becauseOfLeader names the leader that a server follows when it rejects a vote (thesis §4.2.3,
+// becauseOfLeader says which leader a server protects when it rejects a vote (thesis §4.2.3,
 // §9.6), or returns "".
 func (s *Printer) becauseOfLeader(server *serverView) string {
-	if server.Leader == raft.None {
-		return ""
+	const waits = ", and waits for the minimum election timeout"
+	switch {
+	case server.Leader != raft.None:
+		return s.sprintf(": it still follows %v, the leader of %v", server.Leader, server.Term)
+	case s.options.Protocol != "": // no record need show the end of that timeout
+	case server.justHeard != raft.None:
+		return s.sprintf(": it has just heard from leader %v", server.justHeard) + waits
+	case server.justRestarted:
+		return ": it has just restarted" + waits
 	}
-	return s.sprintf(": it still follows %v, the leader of %v", server.Leader, server.Term)
+	return ""
+}
+
+// noteLeader notes whether the message that the server has just handled is a request of its leader.
+func (s *serverView) noteLeader(m *record.Record) {
+	isRequest := m.Message == raft.AppendEntries || m.Message == raft.InstallSnapshot
+	if isRequest && m.Server == s.Leader && m.Term == s.Term {
+		s.justHeard = s.Leader
+	}
 }

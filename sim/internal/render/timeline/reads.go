@@ -107,7 +107,7 @@ func (s *Printer) readText(c *step, server *serverView) string {
 	case c.read.count > 0:
 		return ", " + s.storeText(c) + pick(s.options.Servers > 1, " under its lease", "")
 	case c.sent.to != 0:
-		return fmt.Sprintf(", confirms its leadership with %s%s", names(c.sent.reached()),
+		return fmt.Sprintf(", asks %s to confirm its leadership%s", names(c.sent.reached()),
 			c.sent.lossText(server))
 	case server.Log.Term(server.Commit) != server.Term:
 		return s.sprintf(", which waits until a proposal from %v is %s", server.Term,

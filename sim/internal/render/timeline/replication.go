@@ -20,6 +20,7 @@ func (s *Printer) printLog(c *step, server *serverView) {
 	}
 	if server.Role == raft.Leader {
 		s.printServer(c.server, s.appendText(c)+s.sendText(c, server))
+		server.noteSent(c.batches)
 		return
 	}
 	s.printCatchUp(c, server)
@@ -229,4 +230,5 @@ func (s *Printer) printBackOff(c *step, server *serverView) {
 		what = s.sprintf("backs up %v's nextIndex and sends %v", c.delivered.Server, again)
 	}
 	s.printServer(c.server, what+c.sent.lossText(server))
+	server.noteSent(c.batches)
 }

@@ -20,6 +20,14 @@ type serverView struct {
 	installed raft.Index
 	offered   [raft.MaxServers + 1]offer // snapshots already printed as sent, by recipient
 
+	// sentThrough holds, for each follower, the last entry that a line shows as sent in this term.
+	sentThrough [raft.MaxServers + 1]raft.Index
+
+	lostLog raft.LogState // the end of its log before the last loss; valid if LostEntries is set
+	// These fields hold what has last started its minimum election timeout, until that expires.
+	justRestarted bool
+	justHeard     raft.ServerID // a leader
+
 	forcedAt      vtime.Time     // when a fault forced its election timer to expire
 	missedEntries bool           // it missed entries and may need to catch up
 	catchingUp    bool           // the start of its catch-up has been printed

@@ -8,8 +8,8 @@ import (
 	"raftkv/sim/record"
 )
 
-// A step accumulates the effects of one event on one server. Its size is bounded regardless of the
-// number of records in the event.
+// A step accumulates the effects of one event on one server. Apart from batches, its size is
+// bounded regardless of the number of records in the event.
 type step struct {
 	server raft.ServerID // raft.None if no step is open
 	before priorState
@@ -53,6 +53,7 @@ type step struct {
 	voteRequests    broadcast // RequestVote
 	voteRequestTerm raft.Term
 	sent            broadcast // AppendEntries, including heartbeats
+	batches         []batch   // those of them that carry entries and were not lost
 	// vote is the response to a vote request. If the server sent it several times, vote holds a
 	// copy that was not lost, if there is one.
 	vote reply
@@ -138,10 +139,11 @@ func (s *Printer) openStep(id raft.ServerID) {
 	s.closeStep()
 	view := &s.servers[id]
 	s.step = step{
-		server: id,
-		others: s.step.others[:0],
-		missed: s.step.missed[:0],
-		before: priorState{*view.ServerState, view.installed},
+		server:  id,
+		others:  s.step.others[:0],
+		missed:  s.step.missed[:0],
+		batches: s.step.batches[:0],
+		before:  priorState{*view.ServerState, view.installed},
 	}
 }
 
@@ -176,12 +178,14 @@ func (s *Printer) printStep(c *step, server *serverView) {
 	s.printSkipped(c)
 	s.printVotes(c, server)
 	s.printReplication(c, server)
+	s.printBatches(c, server)
 	s.printTransfer(c, server)
 	s.printChange(c, server)
 	s.printOthersSent(c)
 	s.printReads(c, server)
 	s.printRequests(c)
 	s.countHeartbeat(c, server)
+	server.noteLeader(&c.delivered)
 }
 
 // gather adds a record to the current step. The tracker has not seen the record yet, so the server
@@ -222,6 +226,9 @@ func (s *Printer) gatherTimer(r *record.Record, server *serverView) {
 	if c.timer == raft.ElectionTimer && server.Role == raft.PreCandidate {
 		c.preVotes = server.Votes // it retries the pre-vote
 	}
+	if c.timer == raft.MinElectionTimer {
+		server.justRestarted, server.justHeard = false, raft.None
+	}
 }
 
 func (s *Printer) gatherLifecycle(r *record.Record, server *serverView) {
@@ -237,6 +244,7 @@ func (s *Printer) gatherLifecycle(r *record.Record, server *serverView) {
 	case record.Restarted:
 		s.step.lastTerm = server.Log.LastTerm()
 		server.installed, server.missedEntries = 0, true
+		server.justRestarted, server.justHeard = true, raft.None
 	case record.Resumed:
 		server.missedEntries = true
 	}
@@ -257,6 +265,7 @@ func (s *Printer) gatherRole(r *record.Record, server *serverView) {
 		}
 	case record.BecameLeader:
 		server.offered = [raft.MaxServers + 1]offer{}
+		clear(server.sentThrough[:])
 	}
 }
 
@@ -341,6 +350,7 @@ func (s *Printer) gatherSent(r *record.Record) {
 		c.snapshots.chunk = *r
 	case raft.AppendEntries:
 		c.sent.add(r)
+		c.addBatch(r)
 	case raft.RequestVoteResponse:
 		if c.vote.lost != "" || c.vote.Peer != r.Peer || c.vote.Term != r.Term {
 			c.vote = reply{Record: *r}
@@ -401,6 +411,7 @@ func (s *Printer) onLost(r *record.Record) {
 	if f := broadcasts[r.Message]; f != nil {
 		f.lose(r)
 	}
+	c.loseBatch(r)
 	for _, rep := range [...]*reply{
 		&c.preVoteReply, &c.timeoutNow, &c.vote, &c.ack, &c.readRequest,
 	} {

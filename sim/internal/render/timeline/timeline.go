@@ -92,6 +92,8 @@ type Printer struct {
 	event   uint64
 	now     vtime.Time
 
+	finished bool // the end of the run has been printed
+
 	cluster   tracker.Servers
 	margin    margin
 	links     links

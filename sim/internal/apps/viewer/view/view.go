@@ -238,6 +238,7 @@ func (v *View) Close() error {
 		err = v.records.Close()
 	}
 	if v.timeline != nil {
+		v.timeline.PrintStore(lab.FinalStore(v.result))
 		err = errors.Join(err, v.timeline.Close())
 	}
 	return err
