@@ -25,3 +25,20 @@ func TestElectionAfterAMissedChange(t *testing.T) {
 		}
 	}
 }
+
+// TestLateCandidatesDoNotDuel includes disks on which the writes of past elections queue up.
+func TestLateCandidatesDoNotDuel(t *testing.T) {
+	s, err := scenario.Find("../../../testdata/zoo/hunts/duel.toml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var l Lab
+	for _, serial := range []bool{false, true} {
+		s.Cluster.Server.Disk.Serial = serial
+		for seed := range uint64(100) {
+			if r := l.Run(s.Scenario, seed, nil); r.Status != Pass || len(r.Excused) > 0 {
+				t.Errorf("serial %t, seed %d: got %v, with the excuses %v", serial, seed, r.Status, r.Excused)
+			}
+		}
+	}
+}
