@@ -160,11 +160,16 @@ func (d *Disk) mayDamageWrites() bool {
 
 func (d *Disk) mayDamageBoundary() bool { return d.config.Unrestricted || !d.hasDamagedWrites() }
 
+// rot flips a bit of the slot, unless that would undo its earlier damage. An old boundary that came
+// back while the newest one rots would hide damaged writes; see [Disk.mayDamageWrites].
 func (p *boundarySlot) rot(bit uint64) {
 	if p.bytes == nil {
 		p.bytes = p.Append(nil)
 	}
 	p.bytes, p.torn = flip(p.bytes, bit), false
+	if slices.Equal(p.bytes, p.Append(nil)) {
+		flip(p.bytes, bit)
+	}
 }
 
 // flip inverts one bit of bytes, chosen by draw, and returns bytes.

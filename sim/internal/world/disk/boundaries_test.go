@@ -1,0 +1,15 @@
+package disk
+
+import (
+	"bytes"
+	"testing"
+)
+
+func TestRotDoesNotRepairABoundary(t *testing.T) {
+	var slot boundarySlot
+	for flips := 1; flips <= 3; flips++ {
+		if slot.rot(1 << 63); bytes.Equal(slot.bytes, slot.Append(nil)) {
+			t.Errorf("the boundary is intact after %d flips of one bit", flips)
+		}
+	}
+}
