@@ -253,6 +253,7 @@ func Read(in Input) (Resolved, error) {
 		s.tables = append(s.tables, "duration")
 	}
 	warnOfIneffectiveKeys(&r, root, s)
+	warnOfFixedTimeouts(&r, root, s)
 	if problem := s.exceededLimit(); problem != "" {
 		return fail("%s", problem)
 	}

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"slices"
 
 	"raftkv/sim/internal/encoding/toml"
@@ -83,6 +84,20 @@ func checkSettle(r *toml.Reader, root *toml.Node) {
 	case c.Settle < bound && isChosen(r, root, node):
 		r.Warnf(node.ValueAt, "with stale reads, a correct cluster may need a settle of %s", bound)
 	}
+}
+
+// warnOfFixedTimeouts warns of election timeouts with which votes can split forever.
+func warnOfFixedTimeouts(r *toml.Reader, root *toml.Node, s *Scenario) {
+	n := cmp.Or(nodeAt(root, "raft.election_timeout"), nodeAt(root, "raft.timers"),
+		root.Child("server"))
+	if n == nil || !world.HasFixedTimeouts(&s.Cluster) {
+		return
+	}
+	advice := "give election_timeout a range"
+	if s.Cluster.Server.Timers == server.EtcdTimers {
+		advice += " of at least two heartbeats, because etcd's timers count whole heartbeats"
+	}
+	r.Warnf(n.At, "the election timeouts are not random, so votes can split forever; %s", advice)
 }
 
 var healWords = []string{

@@ -33,7 +33,7 @@ func (c *Config) Excuse() Excuse {
 	if disabled != 0 {
 		return Excuse{Why: "election timeouts are disabled" + onServers(disabled, members)}
 	}
-	why := c.excuseTimeouts(members)
+	why := c.excuseTimeouts(c.competitors())
 	if why == "" && c.Server.CandidateTimeout.Kind != 0 {
 		why = c.excuseCandidates()
 	}
@@ -51,7 +51,7 @@ func (c *Config) excuseCandidates() string {
 	case shortest < 2*roundTrip:
 		return fmt.Sprintf("the candidate timeout of %v is shorter than the %v needed for two "+
 			"round trips with disk syncs (§5.6)", shortest, 2*roundTrip)
-	case spread < 2*roundTrip && c.Servers > 1:
+	case spread < 2*roundTrip && c.competitors().Len() > 1:
 		return fmt.Sprintf("the range of candidate timeouts is narrower than the %v needed for "+
 			"two round trips with disk syncs (§5.6)", 2*roundTrip)
 	}
@@ -87,18 +87,46 @@ func (c *Config) excuseTimeouts(members raft.ServerSet) string {
 				"(%v) plus the %v needed for two round trips with disk syncs (§5.6)",
 				server.HashicorpLease(shortest), onServers(overridden, members), c.Server.Heartbeat,
 				2*roundTrip)
-		case c.hasTimers(server.EtcdTimers) && spread < 2*c.Server.Heartbeat && c.Servers > 1:
+		case c.hasTimers(server.EtcdTimers) && spread < 2*c.Server.Heartbeat && members.Len() > 1:
 			return fmt.Sprintf("the range of election timeouts%s is narrower than two ticks of %v "+
 				"(§5.2)", onServers(overridden, members), c.Server.Heartbeat)
 		case spread < 2*roundTrip:
 			narrow = narrow.With(id)
 		}
 	}
-	if c.Servers > 1 && narrow.Len() > c.Servers/2 {
+	if members.Len() > 1 && narrow.Len() > members.Len()/2 {
 		return fmt.Sprintf("the range of election timeouts%s is narrower than the %v needed for "+
 			"two round trips with disk syncs (§5.6)", onServers(narrow, members), 2*roundTrip)
 	}
 	return ""
+}
+
+// competitors returns the servers whose timeouts must be random to end split votes (§5.2). They are
+// the founders and, if a single founder can be joined by others, the first of those.
+func (c *Config) competitors() raft.ServerSet {
+	if c.Servers == 1 && c.joiners() > 0 {
+		return raft.Servers(2)
+	}
+	return raft.Servers(c.Servers)
+}
+
+// HasFixedTimeouts reports whether c has several servers, and none of their election timeouts is
+// random. With etcd's timers, a range that lies within one tick is not random either.
+func HasFixedTimeouts(c *Config) bool {
+	ids := c.competitors()
+	if low, high := c.Server.CandidateTimeout.Bounds(); low != high || len(c.Waits) > 0 {
+		return false // those timeouts decide a split vote
+	}
+	tick := int64(c.Server.Heartbeat)
+	hasTicks := c.hasTimers(server.EtcdTimers) && tick > 0
+	for id := ids.Next(raft.None); id != raft.None; id = ids.Next(id) {
+		low, high := c.TimeoutOf(id).Bounds()
+		isFixed := low == high || hasTicks && low/tick == (high-1)/tick
+		if high == 0 || !isFixed {
+			return false
+		}
+	}
+	return ids.Len() > 1
 }
 
 // onServers formats set as a suffix such as " on n2". It returns "" if set is empty or contains all
