@@ -132,3 +132,79 @@ network.link = [{from = "west", to = "east", latency = "3s"}]`)
 		t.Errorf("the run is %v with %+v, and the old response arrived late: %v", r.Status, r.Violation, late)
 	}
 }
+
+// TestTimeoutNowAfterACrashLostTheTerm covers a server that hears from the leader of term 2, crashes
+// before that term is durable, and then obeys a late TimeoutNow of term 1.
+func TestTimeoutNowAfterACrashLostTheTerm(t *testing.T) {
+	s := parse(t, "late", `
+num_nodes = 3
+num_clients = 0
+duration = "1s"
+network.latency = "2.75ms"
+fault = [
+	{at = "30ms", do = "transfer_leader", node = "n3"},
+	{at = "30ms", do = "transfer_leader", node = "n2"},
+	{when = "held n3 #3", do = "power_loss", node = "n3", for = "30ms"},
+]
+message = [
+	{link = {from = "n1", to = "n3"}, type = "TimeoutNow", nth = 1, do = "delay", by = "60ms"},
+	{link = {from = "n2", to = "n3"}, type = "RequestVote", nth = 1, do = "drop"},
+]`)
+	heard, campaigned := false, false
+	r := new(Lab).Run(s, 1, func(r *record.Record) {
+		if r.Server == 3 && r.Term == 2 {
+			heard = heard || r.Kind == record.Appended
+			campaigned = campaigned || heard && r.Kind == record.BecameCandidate
+		}
+	})
+	if r.Status != Pass || !campaigned {
+		t.Errorf("the run is %v with %+v, and n3 campaigned in term 2: %v", r.Status, r.Violation, campaigned)
+	}
+}
+
+// TestWriteOfPrunedEntries covers a server that loses a snapshot whose entries the checker has
+// pruned. A late request brings them back, and the server writes them one at a time.
+func TestWriteOfPrunedEntries(t *testing.T) {
+	s := parse(t, "pruned", `
+num_nodes = 3
+duration = "2s"
+raft = {snapshot_every = 1, trailing_entries = 0, retained_max = 1}
+network.latency = "5ms"
+storage.serial_writes = true
+workload = {requests_per_client = 1, mix = {put = 1}}
+fault = [
+	{at = "30ms", do = "slow_link", link = {from = "n1", to = "n3"}, by = "480ms", for = "40ms"},
+	{at = "70ms", do = "lose_write", node = "n3"},
+	{at = "490ms", do = "crash", node = "n3", for = "10ms"},
+]`)
+	lost, rewritten := false, false
+	r := new(Lab).Run(s, 1, func(r *record.Record) {
+		lost = lost || r.Kind == record.LogLost
+		rewritten = rewritten || lost && r.Kind == record.Written && r.Server == 3 && r.Success
+	})
+	if r.Status != Pass || !rewritten {
+		t.Errorf("the run is %v with %+v, and n3 wrote a part: %v", r.Status, r.Violation, rewritten)
+	}
+}
+
+// TestFixedTimeoutsInAClusterThatGrows checks that endless split votes are treated alike whether
+// the second server is a founder or joins later. A server that stays alone has no such excuse.
+func TestFixedTimeoutsInAClusterThatGrows(t *testing.T) {
+	s := parse(t, "lockstep", `
+num_nodes = 1
+num_clients = 0
+duration = "3s"
+raft = {heartbeat = "25ms", election_timeout = {min = "150ms", max = "150ms"}}
+network.latency = "5ms"
+fault = [
+	{at = "100ms", do = "add_node"},
+	{at = "2s", do = "power_loss", nodes = ["n1", "n2"], for = "100ms"},
+]`)
+	if r := new(Lab).Run(s, 1, nil); r.Status != Pass || len(r.Excused) == 0 {
+		t.Errorf("the run is %v with %+v and the excuses %v", r.Status, r.Violation, r.Excused)
+	}
+	s.Cluster.Faults = nil
+	if why := s.Cluster.Excuse().Why; why != "" {
+		t.Errorf("a single server has the excuse %q", why)
+	}
+}

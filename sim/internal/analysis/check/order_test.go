@@ -93,6 +93,28 @@ func (s *script) undoTruncationLater(damaged bool) {
 	s.recovers(n3, 2, 1, "x")
 }
 
+// undoReplacements restarts n3 with two entries that one leader has replaced, and of which the
+// next leader has restored only the first.
+func (s *script) undoReplacements(damaged bool) {
+	s.bootstrap()
+	s.persistsEntry(2, 1, "x", n1, n3)
+	s.persistsEntry(3, 1, "y", n1, n3)
+	s.entersTerm(n3, 2, raft.None)
+	s.truncates(n3, 1)
+	s.persistsEntry(2, 2, "", n3)
+	if damaged {
+		s.put(record.Record{Kind: record.Damaged, Server: n3, Number: s.disks[n3].number, Text: "lost"})
+	}
+	s.entersTerm(n3, 3, raft.None)
+	s.truncates(n3, 1)
+	s.persistsEntry(2, 1, "x", n3)
+	s.crashes(n3)
+	s.restartsFrom(n3, 3, raft.None, 3)
+	s.recovers(n3, 1, 1, "")
+	s.recovers(n3, 2, 1, "x")
+	s.recovers(n3, 3, 1, "y")
+}
+
 // orderCases covers serial writes and snapshot files.
 var orderCases = []twinCase{
 	{
@@ -132,6 +154,13 @@ var orderCases = []twinCase{
 		name:  "only damage undoes a truncation after a restart",
 		good:  func(s *script) { s.undoTruncationLater(true) },
 		bad:   func(s *script) { s.undoTruncationLater(false) },
+		fails: SetOf(Durability),
+		first: site{Durability, record.Recovered, n3},
+	},
+	{
+		name:  "only damage undoes replacements that shortened the log",
+		good:  func(s *script) { s.undoReplacements(true) },
+		bad:   func(s *script) { s.undoReplacements(false) },
 		fails: SetOf(Durability),
 		first: site{Durability, record.Recovered, n3},
 	},
