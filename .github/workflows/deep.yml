@@ -14,3 +14,22 @@ jobs:
     - uses: actions/checkout@v7
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
     - run: bash .ci/deep
+  sweep:
+    runs-on: ubuntu-latest
+    timeout-minutes: 350 # a hosted job may take six hours
+    steps:
+    - uses: actions/checkout@v7
+    - uses: actions/setup-go@v7
+      with:
+        go-version-file: go.mod
+    - name: Sweep seeds that no earlier night has used
+      run: |
+        first=$((GITHUB_RUN_NUMBER * 1000000000))
+        go run ./sim sweep stress -seeds "$first-$((first + 99999999))" -budget 5h -q -junit report.xml
+    - uses: actions/upload-artifact@v7
+      if: failure()
+      with:
+        name: failures
+        path: |
+          results
+          report.xml
