@@ -17,7 +17,6 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/encoding/marker"
-	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/text"
@@ -281,12 +280,16 @@ func (o *caseOptions) generatorOf(s *scenario.Scenario) *scenario.Scenario {
 	if s.Cluster.Server.Protocol != "" {
 		return nil
 	}
-	hash := func(of *scenario.Scenario) trace.Hash {
-		return new(lab.Lab).Convict(of, *s.Seed, s.Cluster.MaxEvents).Hash
+	isSame := func(g *scenario.Scenario) bool {
+		a := new(lab.Lab).Convict(g, *s.Seed, s.Cluster.MaxEvents)
+		b := new(lab.Lab).Convict(s, *s.Seed, s.Cluster.MaxEvents)
+		// The hash does not depend on which checks are enabled.
+		return a.Hash == b.Hash && g.CheckStaleReads == s.CheckStaleReads &&
+			slices.Equal(g.ChecksOff, s.ChecksOff)
 	}
 	for _, name := range []string{o.scenario, s.Name} {
 		g, err := load(name, o.allSet)
-		if err == nil && g.Generates() && hash(g.Scenario) == hash(s) {
+		if err == nil && g.Generates() && isSame(g.Scenario) {
 			return g.Scenario
 		}
 	}

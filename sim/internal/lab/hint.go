@@ -68,7 +68,7 @@ func (repeater) hints(l *Lab, s *scenario.Scenario, r *Result) (hints []Hint) {
 	}
 	for _, h := range []*Hint{
 		l.incompleteChangeHint(s, r), cmp.Or(l.idleClusterHint(s, r), l.shortLoadHint(s, r)),
-		l.lanesHint(s, r), l.lateScriptHint(s), l.unsentScriptHint(),
+		l.lanesHint(s, r), l.lateScriptHint(s), l.unsentScriptHint(s, r),
 		l.idleRestoreHint(), l.releaseHint(r),
 	} {
 		if h != nil {

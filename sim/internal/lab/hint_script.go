@@ -41,13 +41,13 @@ func (l *Lab) isRoutine(r world.LateRequest, timeout vtime.Duration) bool {
 }
 
 // unsentScriptHint returns a hint that lists the scripted requests that were never sent, or nil.
-func (l *Lab) unsentScriptHint() *Hint {
+func (l *Lab) unsentScriptHint(s *scenario.Scenario, r *Result) *Hint {
 	var unsent []string
 	end, advice := world.LastDue(l.world), ""
 	for _, wait := range world.UnsentScript(l.world) {
-		why := "was still waiting for " + awaited(wait)
+		why := "waited for " + awaited(wait)
 		if wait.Due >= end {
-			why = "came too late"
+			why = "was not due by then"
 		}
 		unsent = append(unsent, fmt.Sprintf("workload.script[%d], due at %s, %s",
 			wait.Index, formatTime(wait.Due), why))
@@ -59,8 +59,15 @@ func (l *Lab) unsentScriptHint() *Hint {
 	if len(unsent) == 0 {
 		return nil
 	}
-	return &Hint{Says: fmt.Sprintf("Part of the script was never sent. The clients stopped at "+
-		"%s: %s.%s", formatTime(end), joinFirstFew(unsent), advice)}
+	if advice != "" && s.Cluster.Client.UsesSessions() {
+		advice += " Its client must already have a session, which only a leader can open."
+	}
+	stop := "The load ended"
+	if r.Ending.CutShort() && end == l.last.At {
+		stop = "The run was cut short"
+	}
+	return &Hint{Says: fmt.Sprintf("%s at %s, so part of the script was never sent: %s.%s",
+		stop, formatTime(end), joinFirstFew(unsent), advice)}
 }
 
 // awaited names what a scripted request has waited for.

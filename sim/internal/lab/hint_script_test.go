@@ -18,9 +18,10 @@ func TestUnsentScriptHint(t *testing.T) {
 		{noQuorum, `{at = "4s", client = "c2", get = "x", via = "n1"}`, nil},
 		{noQuorum, get, []string{"script[1]", "for a leader", "via"}},
 		{noQuorum, get + "," + get, []string{"script[1]", "script[2]", "its client"}},
-		{noQuorum + `workload.retry = "10ms"`, get, []string{"script[1]", "session"}},
+		{noQuorum + `workload.retry = "10ms"`, get, []string{"script[1]", "for a leader", "session"}},
 		{`fault = [{at = "1s", do = "pause", node = "c2"}]`, get, []string{"script[1]", "its client"}},
-		{"", `{at = "9s", client = "c2", get = "x"}`, []string{"script[1]", "too late"}},
+		{"", `{at = "9s", client = "c2", get = "x"}`, []string{"script[1]", "not due"}},
+		{"max_events = 200", get, []string{"script[1]", "cut short"}},
 	} {
 		var l Lab
 		r := l.Run(parse(t, "unsent", "num_nodes = 3\nduration = '5s'\n"+test.settings+

@@ -80,6 +80,7 @@ func (l *Lab) finalStore(ending record.Ending) (final timeline.Store) {
 			final = timeline.Store{Server: id, Applied: s.Applied(), Keys: s.Store().Len()}
 		}
 	}
+	final.AllDown = final.Server == raft.None
 	if final.Keys == 0 || final.Keys > timeline.PairsMax {
 		return final
 	}

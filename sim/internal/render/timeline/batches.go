@@ -28,30 +28,34 @@ func (c *step) loseBatch(r *record.Record) {
 	}
 }
 
-// noteSent notes that the batches need no further line.
-func (s *serverView) noteSent(batches []batch) {
-	for _, b := range batches {
-		s.sentThrough[b.to] = max(s.sentThrough[b.to], b.entries.to)
+// takeBatches removes the batches of a step, which a line has shown. One that follows a lost entry
+// does not advance sentThrough, because that entry still needs a line.
+func (s *serverView) takeBatches(c *step) {
+	for _, b := range c.batches {
+		if through := max(s.sentThrough[b.to], s.Matched[b.to]); b.entries.from <= through+1 {
+			s.sentThrough[b.to] = max(through, b.entries.to)
+		}
 	}
+	c.batches = c.batches[:0]
 }
 
 // printBatches prints the entries that a leader sends to a follower later than it appended them,
 // because its window was full or the first message was lost. Once a follower has started catching
 // up, [Printer.printCatchUp] covers the committed entries.
 func (s *Printer) printBatches(c *step, server *serverView) {
-	batches := slices.DeleteFunc(c.batches, func(b batch) bool {
+	c.batches = slices.DeleteFunc(c.batches, func(b batch) bool {
 		isCovered := s.servers[b.to].catchingUp && b.entries.to <= s.committed
 		return isCovered || b.entries.to <= server.sentThrough[b.to]
 	})
-	if len(batches) == 0 || s.isLarge() {
+	if len(c.batches) == 0 || s.isLarge() {
 		return
 	}
-	server.noteSent(batches)
 	var sent [raft.MaxServers + 1]sentRange
 	var left raft.ServerSet
-	for _, b := range batches {
+	for _, b := range c.batches {
 		sent[b.to], left = sent[b.to].with(b.entries), left.With(b.to)
 	}
+	server.takeBatches(c)
 	for left != 0 { // followers that get the same entries share a line
 		entries, same := sent[left.Next(raft.None)].indexRange, raft.ServerSet(0)
 		for id := left.Next(raft.None); id != raft.None; id = left.Next(id) {

@@ -20,7 +20,7 @@ func (s *Printer) printLog(c *step, server *serverView) {
 	}
 	if server.Role == raft.Leader {
 		s.printServer(c.server, s.appendText(c)+s.sendText(c, server))
-		server.noteSent(c.batches)
+		server.takeBatches(c)
 		return
 	}
 	s.printCatchUp(c, server)
@@ -85,6 +85,10 @@ func (s *Printer) sendText(c *step, server *serverView) string {
 		more = fmt.Sprintf(" (%d-%d to some)", sent.from, sent.to)
 	case sent.from < c.appended.from:
 		what = s.sprintf("%v", sent.indexRange)
+	}
+	followers := s.cluster.Membership(c.server).Members().Without(c.server)
+	if s.isLarge() && followers&^c.sent.to != 0 { // no later line will name them
+		more += ", queues " + c.appended.it() + " for the others"
 	}
 	return ", " + s.sprintf(s.vocab.Sends, what, names(c.sent.reached())) + more +
 		c.sent.lossText(server)
@@ -230,5 +234,6 @@ func (s *Printer) printBackOff(c *step, server *serverView) {
 		what = s.sprintf("backs up %v's nextIndex and sends %v", c.delivered.Server, again)
 	}
 	s.printServer(c.server, what+c.sent.lossText(server))
-	server.noteSent(c.batches)
+	server.sentThrough[c.delivered.Server] = again.from - 1
+	server.takeBatches(c)
 }

@@ -20,7 +20,7 @@ type serverView struct {
 	installed raft.Index
 	offered   [raft.MaxServers + 1]offer // snapshots already printed as sent, by recipient
 
-	// sentThrough holds, for each follower, the last entry that a line shows as sent in this term.
+	// sentThrough holds, for each follower, the index through which lines show all entries as sent.
 	sentThrough [raft.MaxServers + 1]raft.Index
 
 	lostLog raft.LogState // the end of its log before the last loss; valid if LostEntries is set

@@ -265,7 +265,9 @@ func (s *Printer) gatherRole(r *record.Record, server *serverView) {
 		}
 	case record.BecameLeader:
 		server.offered = [raft.MaxServers + 1]offer{}
-		clear(server.sentThrough[:])
+		for id := range server.sentThrough {
+			server.sentThrough[id] = server.Log.Last // like nextIndex, until it backs up
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 // A Store describes the store of one server at the end of a run. The records have only its digest.
 // The zero value means that no store is known.
 type Store struct {
+	AllDown bool // no server has a store, and the other fields are zero
 	Server  raft.ServerID
 	Applied raft.Index
 	Keys    int
@@ -24,12 +25,16 @@ const PairsMax = defaultWidth / len(" a=1")
 // PrintStore prints the contents of a store, or the number of its keys if they do not fit in one
 // line. It prints nothing unless the timeline has shown the end of the run.
 func (s *Printer) PrintStore(store Store) {
-	if store.Server == raft.None || !s.finished {
+	if s.finished && store.AllDown {
+		s.print(clusterRow("all", "are down, so there is no store to show"))
+	}
+	if !s.finished || store.Server == raft.None {
 		return
 	}
-	head := "store: "
-	if store.Applied != 0 {
-		head = s.sprintf("store after %v: ", store.Applied)
+	head := pick(store.Applied == 0, "store: ", s.sprintf("store after %v: ", store.Applied))
+	owed := indexRange{store.Applied + 1, min(s.committed, s.servers[store.Server].Log.Last)}
+	if !owed.empty() {
+		head = s.sprintf("store, with %v yet to be applied: ", owed)
 	}
 	contents := cmp.Or(strings.Join(store.Pairs, " "), "empty")
 	fits := len(head)+len(contents) <= s.out.lastColumnWidth(s.roles())

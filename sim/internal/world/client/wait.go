@@ -56,9 +56,8 @@ func (c *Client) Unsent(until vtime.Time) (count uint32) {
 func (c *Client) ScriptedWait(index int) (_ Wait, isUnsent bool) {
 	l := &c.Lanes[0] // a scripted client has only one
 	isNext := index == c.next && l.isAssigned
-	hadSession := !c.config.UsesSessions() || l.session != 0 && !l.request.OpensSession()
 	return Wait{
 		Due: c.config.Script[index].At, IsScripted: true, Index: index,
-		ForClient: !isNext, ForLeader: isNext && hadSession && l.wait.ForLeader,
+		ForClient: !isNext, ForLeader: isNext && l.wait.ForLeader,
 	}, index >= c.next
 }

@@ -78,6 +78,34 @@ func TestTimelineSendsEachEntryBeforeItArrives(t *testing.T) {
 	}
 }
 
+func TestTimelineOfSmallScripts(t *testing.T) {
+	const script = `
+num_nodes = 3
+duration = "1200ms"
+settle = "off"
+network.latency = "5ms"
+workload.script = [
+	{at = "500ms", client = "c1", put = "a", value = "1"},
+	{at = "520ms", client = "c2", put = "b", value = "2"},
+]
+`
+	for fault, want := range map[string]string{
+		`at = "504ms", do = "cut", link = {from = "n1", to = "n2"}, for = "2ms"`: `^sends entr\w+ 2\S* to n2`,
+		`at = "1s", do = "crash", nodes = ["n1", "n2", "n3"], for = "190ms"`:     "1-3 yet to be applied",
+		`at = "1s", do = "crash", nodes = ["n1", "n2", "n3"]`:                    "no store",
+	} {
+		s, err := scenario.Parse("small.toml", []byte(script+"fault = [{"+fault+"}]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines, _ := linesAndRecords(s, 1)
+		pattern := regexp.MustCompile(want)
+		if !slices.ContainsFunc(lines, func(l timeline.Line) bool { return pattern.MatchString(l.What) }) {
+			t.Errorf("%s: no line matches %q", fault, want)
+		}
+	}
+}
+
 func TestTimelineClaimsOnlyWhatHappened(t *testing.T) {
 	for _, test := range []struct{ scenario, want, unwanted string }{
 		{"reinstalled", "term 1 is lost", "not yet persisted"},
