@@ -253,7 +253,6 @@ func Read(in Input) (Resolved, error) {
 		s.tables = append(s.tables, "duration")
 	}
 	warnOfIneffectiveKeys(&r, root, s)
-	warnOfFixedTimeouts(&r, root, s)
 	if problem := s.exceededLimit(); problem != "" {
 		return fail("%s", problem)
 	}
@@ -287,6 +286,7 @@ func warnOfIneffectiveKeys(r *toml.Reader, root *toml.Node, s *Scenario) {
 	warnOfUnusedFollowers(r, root, s)
 	warnOfUnreadSettings(r, root, s)
 	warnOfLateRequest(r, root, s)
+	warnOfFixedTimeouts(r, root, s)
 }
 
 // removeBugTable removes the [bug] table of a file in testdata/zoo. It describes the injected bug

@@ -70,7 +70,8 @@ func BenchmarkClients(b *testing.B) {
 			for seed := uint64(0); b.Loop(); seed++ {
 				(&Lab{Thorough: true}).Run(s, seed, nil)
 			}
-			if current = float64(b.Elapsed()) / float64(b.N); previous != 0 {
+			current = float64(b.Elapsed()) / float64(b.N)
+			if previous != 0 {
 				b.ReportMetric(current/previous, "ratio")
 			}
 		})

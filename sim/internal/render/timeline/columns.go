@@ -88,9 +88,10 @@ func (p *columnWriter) row(r row) {
 }
 
 // lastColumnWidth returns the space for text in a row of a simulated run with the given roles.
+// It assumes the default width, so that a narrow terminal wraps the same text.
 func (p *columnWriter) lastColumnWidth(roles string) int {
 	const gaps = 3 * 2
-	return p.width - whenWidth - len(roles) - p.subjectWidth - gaps
+	return defaultWidth - whenWidth - len(roles) - p.subjectWidth - gaps
 }
 
 func (p *columnWriter) pad(spaces int) {
