@@ -208,3 +208,24 @@ fault = [
 		t.Errorf("a single server has the excuse %q", why)
 	}
 }
+
+// TestOnlyAFullDiskHasTheLostEntries covers a server that keeps restarting with a full disk. The
+// verdict must not depend on whether it happens to be running at the end.
+func TestOnlyAFullDiskHasTheLostEntries(t *testing.T) {
+	s := parse(t, "full", `
+num_nodes = 3
+num_clients = 1
+duration = "3s"
+storage.capacity = "1KB"
+workload = {requests_per_client = 200, mix = {write = 1}}
+fault = [
+	{at = "100ms", do = "isolate", node = "n3"},
+	{at = "100ms", do = "lose_write", node = "n2"},
+]`)
+	var l Lab
+	for seed := range uint64(100) {
+		if r := l.Run(s, seed, nil); r.Status != Pass {
+			t.Errorf("seed %d: %v %+v", seed, r.Status, r.Violation)
+		}
+	}
+}

@@ -62,8 +62,8 @@ func (c *livenessChecker) bestLog() (best prefix) {
 	for id := c.started.Next(raft.None); id != raft.None; id = c.started.Next(id) {
 		s := &c.servers[id]
 		log := s.tip()
-		able := !s.logUnknown && s.damage.lostLog == (raft.LogState{}) &&
-			electors(c.tree.membership(log)).Has(id)
+		isComplete := !s.logUnknown && s.damage.lostLog == (raft.LogState{})
+		able := isComplete && !c.hasFailingDisk(id) && electors(c.tree.membership(log)).Has(id)
 		if !able && c.usesSlots {
 			log, able = s.disk.durable.snapshot, !s.disk.durable.snapshotUnknown
 		}
@@ -72,6 +72,12 @@ func (c *livenessChecker) bestLog() (best prefix) {
 		}
 	}
 	return best
+}
+
+// hasFailingDisk reports whether a server has recently stopped because it could not write. Even
+// while it runs, it can neither vote nor win, because both need a durable term and vote (Figure 2).
+func (c *livenessChecker) hasFailingDisk(id raft.ServerID) bool {
+	return c.isRecent(c.diskFailedAt[id], c.at)
 }
 
 // isAtLeastAsNew reports whether the first log is at least as up to date as the second. A Paxos log
@@ -94,7 +100,7 @@ func (c *livenessChecker) cannotVote(
 		if c.mustRejectVote(s.damage.lostLog, config, best) {
 			rejecting = rejecting.With(id)
 		}
-		if c.isRecent(c.diskFailedAt[id], c.at) {
+		if c.hasFailingDisk(id) {
 			failing = failing.With(id)
 		}
 	}
