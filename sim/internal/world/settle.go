@@ -227,11 +227,25 @@ func (c *Config) attemptsIn(period vtime.Duration) uint64 {
 	if c.Client.Retry == 0 {
 		return 0
 	}
-	lanes := uint64(c.Clients)
+	return c.lanes() * (min(uint64(period/c.attemptInterval()), attemptsMax) + 1)
+}
+
+// lanes returns the maximum number of requests that are outstanding at once.
+func (c *Config) lanes() uint64 {
 	if c.Client.Arrivals.Rate > 0 {
-		lanes *= uint64(c.Client.LanesMax)
+		return uint64(c.Clients) * uint64(c.Client.LanesMax)
 	}
-	return lanes * (min(uint64(period/c.attemptInterval()), attemptsMax) + 1)
+	return uint64(c.Clients)
+}
+
+// RetryEvents estimates the number of events if the servers reject every attempt of the clients
+// for the whole time that they have to converge.
+func RetryEvents(c *Config) uint64 {
+	if c.Client.Retry == 0 {
+		return 0
+	}
+	const perAttempt = 4 // the request, its response, its timeout, and the end of the delay
+	return perAttempt * c.lanes() * min(uint64(c.settleLimit()/c.Client.Retry), attemptsMax)
 }
 
 // attemptsMax caps the number of attempts in one client lane, so that the resulting entry count

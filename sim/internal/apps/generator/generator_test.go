@@ -25,7 +25,7 @@ var excluded = map[string]string{
 	"generate":              "it selects the generator",
 	"client_faults":         "it restricts the generator",
 	"workload.sessions":     "a retry without a session can be executed twice",
-	"max_events":            "it only makes a run inconclusive",
+	"max_events":            "it is not sampled, and only a rare scenario needs a higher limit",
 	"settle":                "the automatic bound is the strictest that is allowed",
 	"name":                  "it does not affect a run",
 	"description":           "it does not affect a run",
