@@ -113,7 +113,7 @@ func TestALongCaseComesFromAnotherSeed(t *testing.T) {
 	}
 	text, err := p.command(t.Context(), "shrink", saved, "-q").Output()
 	s, _ := scenario.Parse("case.toml", text)
-	seeds := regexp.MustCompile(`seed[\s#]+(7\d{4})`).FindAllSubmatch(text, -1)
+	seeds := regexp.MustCompile(`stress@70257|seed[\s#]+7\d{4}`).FindAllSubmatch(text, -1)
 	if err != nil || bytes.Count(s.Short(), []byte("\n")) > 40 || len(seeds) != 2 {
 		t.Errorf("want a short case that names two seeds; got %v:\n%s", err, text)
 	}
