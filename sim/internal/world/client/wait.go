@@ -54,10 +54,9 @@ func (c *Client) Unsent(until vtime.Time) (count uint32) {
 // ScriptedWait returns the wait of the client's request with the given index in the script. It
 // returns false if that request has begun.
 func (c *Client) ScriptedWait(index int) (_ Wait, isUnsent bool) {
-	l := &c.Lanes[0] // a scripted client has only one
-	isNext := index == c.next && l.isAssigned
+	isNext := index == c.next && len(c.Lanes) > 0 && c.Lanes[0].isAssigned
 	return Wait{
 		Due: c.config.Script[index].At, IsScripted: true, Index: index,
-		ForClient: !isNext, ForLeader: isNext && l.wait.ForLeader,
+		ForClient: !isNext, ForLeader: isNext && c.Lanes[0].wait.ForLeader,
 	}, index >= c.next
 }
