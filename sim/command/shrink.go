@@ -254,8 +254,8 @@ func (o *caseOptions) search(
 	return small, from, o.cannotShrink(&result)
 }
 
-// runName returns the arguments that name the run of s, which generator, if not nil, has generated.
-// They avoid the link results/latest, which the next failing run moves.
+// runName returns the arguments that name the run of s. They avoid the link results/latest, which
+// the next failing run moves. generator is the result of [caseOptions.generatorOf].
 func (o *caseOptions) runName(s, generator *scenario.Scenario) string {
 	name := o.scenario
 	if target, err := filepath.EvalSymlinks(name); err == nil {

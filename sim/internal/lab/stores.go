@@ -68,7 +68,8 @@ func FinalStore(r *Result) timeline.Store {
 }
 
 // finalStore describes the store of the server that has applied the most entries, among those that
-// are up. A whole server has a store of its own, and a panic may have left a store inconsistent.
+// are up. It returns the zero value for whole servers, which do not use the built-in store, and
+// after a panic, which may have left a store inconsistent.
 func (l *Lab) finalStore(ending record.Ending) (final timeline.Store) {
 	if _, isWhole := l.explainer.(*wholeExplainer); isWhole || ending == record.Broken {
 		return final

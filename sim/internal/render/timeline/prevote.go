@@ -92,7 +92,7 @@ func (s *Printer) becauseOfLeader(server *serverView) string {
 	switch {
 	case server.Leader != raft.None:
 		return s.sprintf(": it still follows %v, the leader of %v", server.Leader, server.Term)
-	case s.options.Protocol != "": // no record need show the end of that timeout
+	case s.options.Protocol != "": // a guest may not report when that timeout ends
 	case server.justHeard != raft.None:
 		return s.sprintf(": it has just heard from leader %v", server.justHeard) + waits
 	case server.justRestarted:

@@ -19,7 +19,7 @@ type Store struct {
 	Pairs   []string // results of [Pair], sorted by key; nil if there are more than PairsMax
 }
 
-// PairsMax is the largest number of keys that can fit in a line.
+// PairsMax is an upper bound on the number of keys that fit in a line.
 const PairsMax = defaultWidth / len(" a=1")
 
 // PrintStore prints the contents of a store, or the number of its keys if they do not fit in one

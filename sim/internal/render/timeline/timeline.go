@@ -70,7 +70,7 @@ type Line struct {
 }
 
 // Printer prints the timeline of a run, with a line for each notable event that gives its time and
-// subject. It uses only the records, so the same run always produces the same text.
+// subject. It uses only the records and the final [Store], so a run always produces the same text.
 //
 // The effects of one event on one server are collected in a step and printed when the step is
 // complete. Routine and repeated events are deferred and summarized. Start reading at
