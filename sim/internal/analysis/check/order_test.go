@@ -115,6 +115,25 @@ func (s *script) undoReplacements(damaged bool) {
 	s.recovers(n3, 3, 1, "y")
 }
 
+// undoTruncationWith restarts n3 with an entry that it had removed. The function damaged selects
+// the damaged write, given the number of the truncation. One more write follows the truncation.
+func (s *script) undoTruncationWith(damaged func(truncation uint64) uint64) {
+	s.bootstrap()
+	s.persistsEntry(2, 1, "x", n1, n3)
+	s.entersTerm(n3, 2, raft.None)
+	s.truncates(n3, 1)
+	s.appends(n3, 2, 2, "")
+	s.writesPart(n3, 2, 0)
+	number := damaged(s.disks[n3].number)
+	s.writesVote(n3, 2, raft.None)
+	s.persists(n3)
+	s.put(record.Record{Kind: record.Damaged, Server: n3, Number: number, Text: "rotten"})
+	s.crashes(n3)
+	s.restartsFrom(n3, 2, raft.None, 2)
+	s.recovers(n3, 1, 1, "")
+	s.recovers(n3, 2, 1, "x")
+}
+
 // orderCases covers serial writes and snapshot files.
 var orderCases = []twinCase{
 	{
@@ -161,6 +180,20 @@ var orderCases = []twinCase{
 		name:  "only damage undoes replacements that shortened the log",
 		good:  func(s *script) { s.undoReplacements(true) },
 		bad:   func(s *script) { s.undoReplacements(false) },
+		fails: SetOf(Durability),
+		first: site{Durability, record.Recovered, n3},
+	},
+	{
+		name:  "damage to a later write does not undo a truncation",
+		good:  func(s *script) { s.undoTruncationWith(func(n uint64) uint64 { return n }) },
+		bad:   func(s *script) { s.undoTruncationWith(func(n uint64) uint64 { return n + 1 }) },
+		fails: SetOf(Durability),
+		first: site{Durability, record.Recovered, n3},
+	},
+	{
+		name:  "damage to no write does not undo a truncation",
+		good:  func(s *script) { s.undoTruncationWith(func(n uint64) uint64 { return n - 1 }) },
+		bad:   func(s *script) { s.undoTruncationWith(func(uint64) uint64 { return 0 }) },
 		fails: SetOf(Durability),
 		first: site{Durability, record.Recovered, n3},
 	},

@@ -170,6 +170,9 @@ func (c *snapshotChecker) onSnapshotWritten(r *record.Record, s *serverView) {
 	if w == &s.disk.durable || w.number != r.Number {
 		w = c.disk.addWrite(r, s)
 	}
+	if !r.Success {
+		s.disk.lastRemoval = w.number
+	}
 	log, known := c.leftBehindSnapshot(r, s), true // s may rewrite its own snapshot after a restart
 	if log == emptyLog {
 		log, known = c.coveredLog(r, s)
