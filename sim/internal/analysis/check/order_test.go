@@ -237,3 +237,33 @@ func TestAPrunedBranchMayHaveBeenOnDisk(t *testing.T) {
 		t.Error("an entry that the checker remembers is said to have been on disk")
 	}
 }
+
+// TestDamageMayUndoARemoval checks which writes count as removals, and how long damage counts.
+func TestDamageMayUndoARemoval(t *testing.T) {
+	for _, test := range []struct {
+		name                     string
+		keepsLog, restarts, want bool
+	}{
+		{name: "a snapshot that discards the log", want: true},
+		{name: "a snapshot that keeps the log", keepsLog: true},
+		{name: "damage before the last restart", restarts: true},
+	} {
+		var checker Checker
+		checker.Reset(noClients)
+		observe(&checker, build(func(s *script) {
+			s.bootstrapThree()
+			s.writesInstalled(n1, snapshot3, test.keepsLog)
+			s.put(record.Record{Kind: record.Damaged, Server: n1, Number: s.disks[n1].number, Text: "lost"})
+			if test.restarts {
+				s.crashes(n1)
+				s.restartsFrom(n1, 1, n1, 3)
+				s.recoversSnapshot(n1, snapshot3)
+				s.crashes(n1)
+			}
+		}))
+		s := &checker.view.servers[n1]
+		if got := s.damage.mayUndo(s.disk.lastRemoval); got != test.want {
+			t.Errorf("%s: mayUndo = %v, want %v", test.name, got, test.want)
+		}
+	}
+}
