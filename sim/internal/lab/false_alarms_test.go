@@ -2,6 +2,7 @@ package lab
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
@@ -187,25 +188,61 @@ fault = [
 	}
 }
 
-// TestFixedTimeoutsInAClusterThatGrows checks that endless split votes are treated alike whether
-// the second server is a founder or joins later. A server that stays alone has no such excuse.
-func TestFixedTimeoutsInAClusterThatGrows(t *testing.T) {
-	s := parse(t, "lockstep", `
+// TestFixedTimeoutsAfterMembershipChanges checks that endless split votes are excused whether the
+// rivals are founders or join later.
+func TestFixedTimeoutsAfterMembershipChanges(t *testing.T) {
+	const fixed = `
 num_nodes = 1
 num_clients = 0
 duration = "3s"
-raft = {heartbeat = "25ms", election_timeout = {min = "150ms", max = "150ms"}}
+raft = {heartbeat = "25ms", election_timeout = "150ms..150ms"}
 network.latency = "5ms"
-fault = [
+`
+	for name, changes := range map[string]string{
+		"one joins": `fault = [
 	{at = "100ms", do = "add_node"},
 	{at = "2s", do = "power_loss", nodes = ["n1", "n2"], for = "100ms"},
-]`)
-	if r := new(Lab).Run(s, 1, nil); r.Status != Pass || len(r.Excused) == 0 {
-		t.Errorf("the run is %v with %+v and the excuses %v", r.Status, r.Violation, r.Excused)
+]`,
+		"the only random timeout leaves": `server = [{name = "n1", election_timeout = "150ms..300ms"}]
+fault = [
+	{at = "400ms", do = "add_node", count = 2},
+	{at = "1s", do = "remove_node", node = "n1"},
+	{at = "2500ms", do = "power_loss", nodes = ["n2", "n3"], for = "100ms"},
+]`,
+	} {
+		r := new(Lab).Run(parse(t, "lockstep", fixed+changes), 1, nil)
+		if r.Status != Pass || len(r.Excused) == 0 {
+			t.Errorf("%s: the run is %v with %+v and the excuses %v", name, r.Status, r.Violation, r.Excused)
+		}
 	}
-	s.Cluster.Faults = nil
-	if why := s.Cluster.Excuse().Why; why != "" {
-		t.Errorf("a single server has the excuse %q", why)
+}
+
+// TestSecondBitFlipRestoresADroppedWrite covers an entry that recovery has dropped. A lost write
+// leaves its bytes in place, and with this seed the second fault flips the same bit as the first.
+func TestSecondBitFlipRestoresADroppedWrite(t *testing.T) {
+	s := parse(t, "restored", `
+num_nodes = 3
+num_clients = 0
+duration = "1s"
+network.latency = "5ms"
+storage.fsync = "1ms"
+fault = [
+	{at = "400ms", do = "cut", link = {from = "n1", to = "n3"}},
+	{at = "410ms", do = "rot", node = "n3"},
+	{at = "420ms", do = "crash", node = "n3", for = "10ms"},
+	{at = "490ms", do = "lose_write", node = "n3"},
+	{at = "500ms", do = "transfer_leader", node = "n2"},
+	{at = "515ms", do = "rot", node = "n3"},
+	{at = "516ms", do = "crash", node = "n3", for = "10ms"},
+]`)
+	var lengths []int
+	r := new(Lab).Run(s, 3470, func(r *record.Record) {
+		if r.Kind == record.Restarted {
+			lengths = append(lengths, int(r.Index))
+		}
+	})
+	if r.Status != Pass || !slices.Equal(lengths, []int{0, 1}) {
+		t.Errorf("the run is %v with %+v; n3 recovers %v entries, want 0 and then 1", r.Status, r.Violation, lengths)
 	}
 }
 

@@ -33,16 +33,26 @@ func (c *Config) Excuse() Excuse {
 	if disabled != 0 {
 		return Excuse{Why: "election timeouts are disabled" + onServers(disabled, members)}
 	}
-	why := c.excuseTimeouts(c.competitors())
-	if why == "" && c.Server.CandidateTimeout.Kind != 0 {
-		why = c.excuseCandidates()
-	}
+	why := Timeouts{c}.ExcuseElections(members)
 	return Excuse{Why: why, Elections: why != ""}
+}
+
+// Timeouts describes the election timeouts of a configuration.
+type Timeouts struct{ Config *Config }
+
+// ExcuseElections returns the reason why elections among members may fail forever, or "".
+func (t Timeouts) ExcuseElections(members raft.ServerSet) string {
+	c := t.Config
+	why := c.excuseTimeouts(members)
+	if why == "" && c.Server.CandidateTimeout.Kind != 0 {
+		return c.excuseCandidates(members)
+	}
+	return why
 }
 
 // excuseCandidates returns the reason why the candidate timeout, after which a candidate retries
 // its election, may prevent progress. It returns "" if there is no such reason.
-func (c *Config) excuseCandidates() string {
+func (c *Config) excuseCandidates(members raft.ServerSet) string {
 	roundTrip := c.exchangeTime()
 	low, high := c.Server.CandidateTimeout.Bounds()
 	switch shortest, spread := vtime.Duration(low), vtime.Duration(high-low); {
@@ -51,7 +61,7 @@ func (c *Config) excuseCandidates() string {
 	case shortest < 2*roundTrip:
 		return fmt.Sprintf("the candidate timeout of %v is shorter than the %v needed for two "+
 			"round trips with disk syncs (§5.6)", shortest, 2*roundTrip)
-	case spread < 2*roundTrip && c.competitors().Len() > 1:
+	case spread < 2*roundTrip && members.Len() > 1:
 		return fmt.Sprintf("the range of candidate timeouts is narrower than the %v needed for "+
 			"two round trips with disk syncs (§5.6)", 2*roundTrip)
 	}

@@ -320,18 +320,18 @@ func (c *blackBoxChecker) checkLive(r *record.Record, behind string) {
 
 // livenessExcuse is [livenessChecker.livenessExcuse] for black boxes.
 func (c *blackBoxChecker) livenessExcuse(now vtime.Time) string {
-	if reason := c.liveness.reason; reason != "" && !c.outlastsExcuse(now) {
+	reason, onlyElections := c.liveness.waiver()
+	if reason != "" && (!onlyElections || !c.hasStableLeader(now)) {
 		return reason
 	}
 	return c.liveness.damagedMajority()
 }
 
-// outlastsExcuse reports whether the reason to waive liveness concerns only elections, and yet the
-// healed servers have had a stable leader for the second half of the time since healing. A black
-// box need not report its elections, so their absence alone proves nothing.
-func (c *blackBoxChecker) outlastsExcuse(now vtime.Time) bool {
-	return c.liveness.onlyElections && c.liveness.currentLeader().leadsTerm != 0 &&
-		!c.liveness.isRecent(c.lastRole, now)
+// hasStableLeader reports whether the healed servers have had the same leader for the second half
+// of the time since healing. A black box need not report its elections, so their absence alone
+// proves nothing.
+func (c *blackBoxChecker) hasStableLeader(now vtime.Time) bool {
+	return c.liveness.currentLeader().leadsTerm != 0 && !c.liveness.isRecent(c.lastRole, now)
 }
 
 // leadership returns a message suffix that describes the reported roles, or "" if no server has

@@ -9,6 +9,12 @@ import (
 	"raftkv/sim/internal/vtime"
 )
 
+// Timeouts describes the election timeouts of a run.
+type Timeouts interface {
+	// ExcuseElections returns the reason why elections among rivals may fail forever, or "".
+	ExcuseElections(rivals raft.ServerSet) string
+}
+
 // livenessExcuse returns the reason why the healed servers were not required to converge. It
 // returns "" if convergence was required.
 func (c *livenessChecker) livenessExcuse(now vtime.Time) string {
@@ -23,10 +29,33 @@ func (c *livenessChecker) livenessExcuse(now vtime.Time) string {
 	}
 	failedElections := c.activity.isLivelock() && c.isRecent(c.activity.lastElection, now) ||
 		c.isRecent(c.activity.lastPreVote, now)
-	if c.onlyElections && !failedElections {
+	reason, onlyElections := c.waiver()
+	if onlyElections && !failedElections {
 		return ""
 	}
-	return c.reason
+	return reason
+}
+
+// waiver returns the reason, if any, why the configuration may prevent progress. It also reports
+// whether that reason explains only failed elections.
+func (c *livenessChecker) waiver() (reason string, onlyElections bool) {
+	if c.reason != "" || c.timeouts == nil {
+		return c.reason, c.onlyElections
+	}
+	return c.timeouts.ExcuseElections(c.rivals()), true
+}
+
+// rivals returns the servers that can split a vote (§5.2): those that have campaigned since
+// healing, and those that may be voters according to their own logs.
+func (c *livenessChecker) rivals() raft.ServerSet {
+	ids := c.activity.candidates
+	for id := c.started.Next(raft.None); id != raft.None; id = c.started.Next(id) {
+		s := &c.servers[id]
+		if c.blackBox || s.logUnknown || electors(c.tree.membership(s.tip())).Has(id) {
+			ids = ids.With(id)
+		}
+	}
+	return ids
 }
 
 // damagedMajority describes the servers whose lost, damaged, or full disks leave the cluster
@@ -112,7 +141,7 @@ func (c *livenessChecker) cannotVote(
 		}
 	}
 	add(c.outOfService, "permanently out of service")
-	add(rejecting, "missing entries that no other server has")
+	add(rejecting, "missing entries that no electable server has")
 	add(failing, "with a failing disk")
 	if c.forceFailed {
 		add(c.leftBehind&^c.alive, "shut down for a force_new_cluster that then failed because "+

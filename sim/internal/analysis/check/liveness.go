@@ -21,8 +21,9 @@ type livenessChecker struct {
 	read    *readChecker
 	service *serviceChecker
 
-	reason        string // see [Checker.ExcuseLiveness]
-	onlyElections bool   // reason applies only to repeated failed elections
+	reason        string   // see [Checker.ExcuseLiveness]
+	onlyElections bool     // reason applies only to repeated failed elections
+	timeouts      Timeouts // see [Checker.ExcuseRivals]; may be nil
 
 	isolated       bool // no other server can reach the core
 	healedAt       vtime.Time

@@ -525,3 +525,48 @@ func TestLately(t *testing.T) {
 		}
 	}
 }
+
+// fixedTimeouts excuses failed elections among two or more servers.
+type fixedTimeouts struct{}
+
+func (fixedTimeouts) ExcuseElections(rivals raft.ServerSet) string {
+	if rivals.Len() < 2 {
+		return ""
+	}
+	return "the timeouts are fixed"
+}
+
+// TestSplitVotesNeedARival checks the excuse of a server that keeps campaigning and never wins.
+func TestSplitVotesNeedARival(t *testing.T) {
+	for _, test := range []struct {
+		name  string
+		start func(*script)
+		want  Status
+	}{
+		{"two voters", func(s *script) { s.starts(n1, n2) }, Excused},
+		{"one voter", func(s *script) { s.starts(n1) }, Violated},
+		{"a server that is no voter", func(s *script) {
+			s.starts(n1)
+			s.becomesPreCandidate(n1)
+			s.starts(n2)
+		}, Violated},
+		{"a voter that was shut down", func(s *script) {
+			s.starts(n1, n2)
+			s.add(record.Record{Kind: record.Retired, Server: n2})
+		}, Violated},
+	} {
+		var checker Checker
+		checker.Reset(invariants | noClients)
+		checker.ExcuseRivals(fixedTimeouts{})
+		observe(&checker, build(func(s *script) {
+			test.start(s)
+			s.heals(raft.SetOf(n1, n2), false)
+			s.waits(second)
+			s.becomesPreCandidate(n1)
+			s.ends(record.Stuck, 0)
+		}))
+		if got := checker.Status(Liveness); got != test.want {
+			t.Errorf("%s: liveness is %v, want %v", test.name, got, test.want)
+		}
+	}
+}
