@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"raftkv/raft"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/record"
 )
@@ -263,6 +264,47 @@ fault = [
 	for seed := range uint64(100) {
 		if r := l.Run(s, seed, nil); r.Status != Pass {
 			t.Errorf("seed %d: %v %+v", seed, r.Status, r.Violation)
+		}
+	}
+}
+
+// TestSurvivorWithoutTheInitialSnapshot forces a new cluster from a server whose log is empty,
+// although the old cluster started from a snapshot. The put is lost, and must be reported as lost.
+func TestSurvivorWithoutTheInitialSnapshot(t *testing.T) {
+	const common = `
+num_nodes = 3
+num_clients = 1
+caller.initial_snapshot = {index = 100, term = 7}
+workload.script = [
+	{at = "300ms", client = "c1", put = "k", value = "v"},
+	{at = "2s", client = "c1", get = "k"},
+]
+`
+	for name, faults := range map[string]string{
+		"damaged": `fault = [
+	{at = "900ms", do = "rot", node = "n3"},
+	{at = "1s", do = "force_new_cluster", node = "n3"},
+]`,
+		"new": `fault = [
+	{at = "999ms", do = "add_node", learner = true},
+	{at = "1s", do = "force_new_cluster", node = "n4"},
+]`,
+	} {
+		s, emptied := parse(t, name, common+faults), 0
+		for seed := range uint64(50) {
+			isEmpty := false
+			r := new(Lab).Run(s, seed, func(r *record.Record) {
+				isEmpty = isEmpty || r.Kind == record.Recovered && r.Index == 101 && r.Entry != raft.NoOp
+			})
+			if r.Status != Pass || isEmpty && len(r.LostWrites) != 1 {
+				t.Errorf("%s, seed %d: %v with %+v, and lost %v", name, seed, r.Status, r.Violation, r.LostWrites)
+			}
+			if isEmpty {
+				emptied++
+			}
+		}
+		if emptied == 0 {
+			t.Errorf("%s: no survivor has an empty log", name)
 		}
 	}
 }

@@ -235,7 +235,7 @@ func (p *processes) forceNewCluster(id raft.ServerID) {
 	p.leftBehind, p.switchedOff = c.members.Without(id), p.switchedOff.Without(id)
 	base, rebase := p.nextSessionBase()
 	p.sessionBase = base
-	c.servers[id].ForceNewCluster(highest+1, rebase)
+	c.servers[id].ForceNewCluster(highest+1, rebase, p.config.Founders())
 	c.committed = c.servers[id].Disk().Persistence().Index // committed as soon as it is leader
 }
 

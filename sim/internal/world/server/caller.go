@@ -61,17 +61,17 @@ func (s *Server) ExpireEarly(timer raft.Timer) {
 	}
 }
 
-// writeInitialSnapshot prepares the disk of a founder that has not started yet, and returns its
+// writeInitialSnapshot prepares the empty disk of a server that is not running, and returns its
 // contents. It returns nil if the disk stays empty; see [Caller].InitialSnapshot.
-func (s *Server) writeInitialSnapshot() *raft.Durable {
+func (s *Server) writeInitialSnapshot(founders raft.Membership) *raft.Durable {
 	last := s.config.caller.InitialSnapshot
-	if last.Index == 0 || s.founders == (raft.Membership{}) {
+	if last.Index == 0 || founders == (raft.Membership{}) {
 		return nil
 	}
 	d := &raft.Durable{
 		HardState: raft.HardState{CurrentTerm: last.Term}, Base: last,
 		Snapshot: raft.Snapshot{
-			LogState: last, Membership: s.founders, Data: string(s.encodeStore(nil)),
+			LogState: last, Membership: founders, Data: string(s.encodeStore(nil)),
 		},
 	}
 	s.disk.WriteOffline(&raft.Output{

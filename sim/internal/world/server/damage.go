@@ -36,13 +36,18 @@ func (s *Server) RestoreDisk(backup *disk.Disk) {
 // The server keeps its whole log, as with RecoverCluster in hashicorp/raft. Entries past its commit
 // index may in fact have been committed and acknowledged to clients. etcd discards those entries,
 // and so can lose more data.
-func (s *Server) ForceNewCluster(term raft.Term, command string) {
+//
+// If the founders started from a snapshot, so does a server whose log is empty.
+func (s *Server) ForceNewCluster(term raft.Term, command string, founders raft.Membership) {
 	recovered, err := s.disk.Recover()
 	if err != nil {
 		return // the server cannot restart anyway
 	}
 	s.disk.DropStaleLog(&recovered.Durable)
-	term = max(term, recovered.Snapshot.Term+1)
+	if s.disk.Persistence().Index == 0 {
+		s.writeInitialSnapshot(founders)
+	}
+	term = max(term, recovered.Snapshot.Term+1, s.config.caller.InitialSnapshot.Term+1)
 	out := raft.Output{
 		SaveHardState: true, HardState: raft.HardState{CurrentTerm: term},
 		SaveFrom: s.disk.Persistence().Index + 1,
