@@ -189,29 +189,42 @@ fault = [
 	}
 }
 
-// TestFixedTimeoutsAfterMembershipChanges checks that endless split votes are excused whether the
-// rivals are founders or join later.
-func TestFixedTimeoutsAfterMembershipChanges(t *testing.T) {
-	const fixed = `
-num_nodes = 1
-num_clients = 0
-duration = "3s"
-raft = {heartbeat = "25ms", election_timeout = "150ms..150ms"}
-network.latency = "5ms"
-`
-	for name, changes := range map[string]string{
-		"one joins": `fault = [
+// TestTimeoutsAfterMembershipChanges checks that fixed and disabled timeouts are an excuse whether
+// they are those of founders or of servers that join later.
+func TestTimeoutsAfterMembershipChanges(t *testing.T) {
+	const (
+		common = "num_clients = 0\nduration = '3s'\nraft.heartbeat = '25ms'\nnetwork.latency = '5ms'\n"
+		fixed  = "raft.election_timeout = '150ms..150ms'\n"
+		joins  = `num_nodes = 1
+fault = [
 	{at = "100ms", do = "add_node"},
 	{at = "2s", do = "power_loss", nodes = ["n1", "n2"], for = "100ms"},
-]`,
-		"the only random timeout leaves": `server = [{name = "n1", election_timeout = "150ms..300ms"}]
+]`
+		leaves = `num_nodes = 1
+server = [{name = "n1", election_timeout = "150ms..300ms"}]
 fault = [
 	{at = "400ms", do = "add_node", count = 2},
 	{at = "1s", do = "remove_node", node = "n1"},
 	{at = "2500ms", do = "power_loss", nodes = ["n2", "n3"], for = "100ms"},
-]`,
+]`
+		forced = `num_nodes = 3
+server = [
+	{name = "n1", election_timeout = "150ms..300ms"},
+	{name = "n2", election_timeout = "150ms..300ms"},
+]
+fault = [
+	{at = "400ms", do = "force_new_cluster", node = "n3"},
+	{at = "1s", do = "add_node"},
+	{at = "2500ms", do = "power_loss", nodes = ["n3", "n4"], for = "100ms"},
+]`
+	)
+	for name, changes := range map[string]string{
+		"one joins":                         fixed + joins,
+		"the only random timeout leaves":    fixed + leaves,
+		"the only timeout leaves":           "raft.election_timeout = 'off'\n" + leaves,
+		"the random timeouts are shut down": fixed + forced,
 	} {
-		r := new(Lab).Run(parse(t, "lockstep", fixed+changes), 1, nil)
+		r := new(Lab).Run(parse(t, "timeouts", common+changes), 1, nil)
 		if r.Status != Pass || len(r.Excused) == 0 {
 			t.Errorf("%s: the run is %v with %+v and the excuses %v", name, r.Status, r.Violation, r.Excused)
 		}

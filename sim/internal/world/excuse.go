@@ -23,7 +23,17 @@ func (c *Config) Excuse() Excuse {
 	if c.uncappedBound() > SettleMax {
 		return Excuse{Why: fmt.Sprintf("convergence may take longer than %v", SettleMax)}
 	}
-	members := raft.Servers(c.Servers)
+	why, onlyElections := Timeouts{c}.Excuse(raft.Servers(c.Servers))
+	return Excuse{Why: why, Elections: onlyElections}
+}
+
+// Timeouts describes the election timeouts of a configuration.
+type Timeouts struct{ Config *Config }
+
+// Excuse returns the reason why the timeouts of members may prevent progress, or "". It also
+// reports whether that reason explains only failed elections.
+func (t Timeouts) Excuse(members raft.ServerSet) (why string, onlyElections bool) {
+	c := t.Config
 	var disabled raft.ServerSet
 	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
 		if _, high := c.TimeoutOf(id).Bounds(); high == 0 {
@@ -31,23 +41,13 @@ func (c *Config) Excuse() Excuse {
 		}
 	}
 	if disabled != 0 {
-		return Excuse{Why: "election timeouts are disabled" + onServers(disabled, members)}
+		return "election timeouts are disabled" + onServers(disabled, members), false
 	}
-	why := Timeouts{c}.ExcuseElections(members)
-	return Excuse{Why: why, Elections: why != ""}
-}
-
-// Timeouts describes the election timeouts of a configuration.
-type Timeouts struct{ Config *Config }
-
-// ExcuseElections returns the reason why elections among members may fail forever, or "".
-func (t Timeouts) ExcuseElections(members raft.ServerSet) string {
-	c := t.Config
-	why := c.excuseTimeouts(members)
+	why = c.excuseTimeouts(members)
 	if why == "" && c.Server.CandidateTimeout.Kind != 0 {
-		return c.excuseCandidates(members)
+		why = c.excuseCandidates(members)
 	}
-	return why
+	return why, why != ""
 }
 
 // excuseCandidates returns the reason why the candidate timeout, after which a candidate retries

@@ -11,8 +11,9 @@ import (
 
 // Timeouts describes the election timeouts of a run.
 type Timeouts interface {
-	// ExcuseElections returns the reason why elections among rivals may fail forever, or "".
-	ExcuseElections(rivals raft.ServerSet) string
+	// Excuse returns the reason why the timeouts of members may prevent progress, or "". It also
+	// reports whether that reason explains only failed elections.
+	Excuse(members raft.ServerSet) (why string, onlyElections bool)
 }
 
 // livenessExcuse returns the reason why the healed servers were not required to converge. It
@@ -42,14 +43,15 @@ func (c *livenessChecker) waiver() (reason string, onlyElections bool) {
 	if c.reason != "" || c.timeouts == nil {
 		return c.reason, c.onlyElections
 	}
-	return c.timeouts.ExcuseElections(c.rivals()), true
+	return c.timeouts.Excuse(c.possibleCandidates())
 }
 
-// rivals returns the servers that can split a vote (§5.2): those that have campaigned since
-// healing, and those that may be voters according to their own logs.
-func (c *livenessChecker) rivals() raft.ServerSet {
-	ids := c.activity.candidates
-	for id := c.started.Next(raft.None); id != raft.None; id = c.started.Next(id) {
+// possibleCandidates returns the servers whose timeouts decide elections (§5.2): those that have
+// campaigned since healing, and those that are voters according to their own logs. A server whose
+// log is unknown counts as a voter. One that force_new_cluster has shut down does not count.
+func (c *livenessChecker) possibleCandidates() raft.ServerSet {
+	ids, remaining := c.activity.candidates, c.started&^(c.leftBehind&^c.alive)
+	for id := remaining.Next(raft.None); id != raft.None; id = remaining.Next(id) {
 		s := &c.servers[id]
 		if c.blackBox || s.logUnknown || electors(c.tree.membership(s.tip())).Has(id) {
 			ids = ids.With(id)

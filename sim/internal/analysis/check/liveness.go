@@ -23,7 +23,7 @@ type livenessChecker struct {
 
 	reason        string   // see [Checker.ExcuseLiveness]
 	onlyElections bool     // reason applies only to repeated failed elections
-	timeouts      Timeouts // see [Checker.ExcuseRivals]; may be nil
+	timeouts      Timeouts // see [Checker.ExcuseTimeouts]; may be nil
 
 	isolated       bool // no other server can reach the core
 	healedAt       vtime.Time

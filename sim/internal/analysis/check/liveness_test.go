@@ -529,11 +529,11 @@ func TestLately(t *testing.T) {
 // fixedTimeouts excuses failed elections among two or more servers.
 type fixedTimeouts struct{}
 
-func (fixedTimeouts) ExcuseElections(rivals raft.ServerSet) string {
-	if rivals.Len() < 2 {
-		return ""
+func (fixedTimeouts) Excuse(members raft.ServerSet) (string, bool) {
+	if members.Len() < 2 {
+		return "", false
 	}
-	return "the timeouts are fixed"
+	return "the timeouts are fixed", true
 }
 
 // TestSplitVotesNeedARival checks the excuse of a server that keeps campaigning and never wins.
@@ -557,7 +557,7 @@ func TestSplitVotesNeedARival(t *testing.T) {
 	} {
 		var checker Checker
 		checker.Reset(invariants | noClients)
-		checker.ExcuseRivals(fixedTimeouts{})
+		checker.ExcuseTimeouts(fixedTimeouts{})
 		observe(&checker, build(func(s *script) {
 			test.start(s)
 			s.heals(raft.SetOf(n1, n2), false)
