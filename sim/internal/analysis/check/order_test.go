@@ -53,15 +53,20 @@ func (s *script) snapshotAheadOnN3() {
 	s.restartsWith(n3, snapshot{index: 2, term: 2})
 }
 
-// loseAndRestartN3 restarts n3 with entry 2 of term 1, although a durable write had truncated that
-// entry.
-func (s *script) loseAndRestartN3(damaged bool) {
+// writesTruncation makes n3 persist entry 2 of term 1, and then issue a write that only removes it.
+func (s *script) writesTruncation() {
 	s.bootstrap()
 	s.persistsEntry(2, 1, "x", n1, n3)
 	s.entersTerm(n3, 2, raft.None)
 	s.truncates(n3, 1)
 	s.appends(n3, 2, 2, "")
 	s.writesPart(n3, 2, 0)
+}
+
+// loseAndRestartN3 restarts n3 with entry 2 of term 1, although a durable write had truncated that
+// entry.
+func (s *script) loseAndRestartN3(damaged bool) {
+	s.writesTruncation()
 	if damaged {
 		s.put(record.Record{Kind: record.Damaged, Server: n3, Number: s.disks[n3].number, Text: "lost"})
 	}
@@ -74,12 +79,7 @@ func (s *script) loseAndRestartN3(damaged bool) {
 
 // undoTruncationLater restarts n3 with its truncated log, and then with the entry that it removed.
 func (s *script) undoTruncationLater(damaged bool) {
-	s.bootstrap()
-	s.persistsEntry(2, 1, "x", n1, n3)
-	s.entersTerm(n3, 2, raft.None)
-	s.truncates(n3, 1)
-	s.appends(n3, 2, 2, "")
-	s.writesPart(n3, 2, 0)
+	s.writesTruncation()
 	s.persists(n3)
 	s.crashes(n3)
 	s.restartsFrom(n3, 2, raft.None, 1)
@@ -118,12 +118,7 @@ func (s *script) undoReplacements(damaged bool) {
 // undoTruncationWith restarts n3 with an entry that it had removed. The function damaged selects
 // the damaged write, given the number of the truncation. One more write follows the truncation.
 func (s *script) undoTruncationWith(damaged func(truncation uint64) uint64) {
-	s.bootstrap()
-	s.persistsEntry(2, 1, "x", n1, n3)
-	s.entersTerm(n3, 2, raft.None)
-	s.truncates(n3, 1)
-	s.appends(n3, 2, 2, "")
-	s.writesPart(n3, 2, 0)
+	s.writesTruncation()
 	number := damaged(s.disks[n3].number)
 	s.writesVote(n3, 2, raft.None)
 	s.persists(n3)
