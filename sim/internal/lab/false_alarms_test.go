@@ -274,10 +274,16 @@ fault = [
 	{at = "100ms", do = "lose_write", node = "n2"},
 ]`)
 	var l Lab
+	excused := false
 	for seed := range uint64(100) {
-		if r := l.Run(s, seed, nil); r.Status != Pass {
+		r := l.Run(s, seed, nil)
+		if r.Status != Pass {
 			t.Errorf("seed %d: %v %+v", seed, r.Status, r.Violation)
 		}
+		excused = excused || len(r.Excused) > 0
+	}
+	if !excused {
+		t.Error("every run converges, so none needs the excuse")
 	}
 }
 
