@@ -111,19 +111,13 @@ func (c *Config) excuseTimeouts(members raft.ServerSet) string {
 	return ""
 }
 
-// competitors returns the servers whose timeouts must be random to end split votes (§5.2). They are
-// the founders and, if a single founder can be joined by others, the first of those.
-func (c *Config) competitors() raft.ServerSet {
-	if c.Servers == 1 && c.joiners() > 0 {
-		return raft.Servers(2)
-	}
-	return raft.Servers(c.Servers)
-}
-
 // HasFixedTimeouts reports whether c has several servers, and none of their election timeouts is
 // random. With etcd's timers, a range that lies within one tick is not random either.
 func HasFixedTimeouts(c *Config) bool {
-	ids := c.competitors()
+	ids := raft.Servers(c.Servers)
+	if c.Servers == 1 && c.joiners() > 0 {
+		ids = raft.Servers(2) // the founder and the first server to join it
+	}
 	if low, high := c.Server.CandidateTimeout.Bounds(); low != high || len(c.Waits) > 0 {
 		return false // those timeouts decide a split vote
 	}
