@@ -98,6 +98,21 @@ func TestSnapshot_7_GoesOnWhereTheFollowerIs(t *testing.T) {
 	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=1:1 voters=n1,n2,n3 offset=6 done data=[gh]")
 }
 
+// A leader that has stepped down keeps its term, so late responses still reach it.
+func TestSnapshot_7_OnlyALeaderSendsChunks(t *testing.T) {
+	s := leaderWith(t, raft.Options{SnapshotChunk: 3, CheckQuorum: true}, 1)
+	s.persists()
+	s.acknowledged(2)
+	s.saves(1, 1, "abcdefgh")
+	s.timesOut(raft.HeartbeatTimer)
+	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=1:1 voters=n1,n2,n3 offset=0 data=[abc]")
+	s.timesOut(raft.ElectionTimer)
+	s.timesOut(raft.ElectionTimer)
+	s.is("follower term=1 vote=n1 leader=none commit=1")
+	s.receives("n3->n1 InstallSnapshotResponse term=1 included=1:1 offset=3")
+	s.doesNothing()
+}
+
 // A follower has just received a snapshot, but the leader has since compacted its log further. The
 // next snapshot is in flight, and other responses from the follower must not trigger more chunks,
 // or messages would double with each round trip.
