@@ -12,6 +12,8 @@ func ShellQuote(s string) string {
 	switch {
 	case s != "" && strings.Trim(s, harmless+"-+=,:@%") == "":
 		return s
+	case isPrintable(s) && prefersDoubleQuotes(s):
+		return `"` + s + `"`
 	case isPrintable(s):
 		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 	}
@@ -21,6 +23,13 @@ func ShellQuote(s string) string {
 		word += "'" + ends + "'"
 	}
 	return word
+}
+
+// prefersDoubleQuotes reports whether s has an apostrophe, which PowerShell escapes differently,
+// and nothing that either shell interprets inside double quotes.
+func prefersDoubleQuotes(s string) bool {
+	hasEscape := strings.Contains(s+`\`, `\\`) // a last backslash would escape the closing quote
+	return strings.Contains(s, "'") && !hasEscape && !strings.ContainsAny(s, "\"$`!\u201c\u201d\u201e")
 }
 
 // ShellSplit splits line into words as a POSIX shell does, but without expansions. The last word is

@@ -16,6 +16,7 @@ var hostile = []string{
 	"\n", "a\n", "a\n\n", "\na", "a\nb", "\t", "a\r", "\x1b[31mred\x1b[0m", "\x1b]0;title\a", "\x7f", "\u0085",
 	"\u009b31m", "\u00a0", "\u202egnp.exe", "\u2066a\u2069", "\u200b", "\ufeffa", "\u2028", "\xff", "a\xc3",
 	"\ufffd", "-\x1b", "%\x1b%", "'\x1b'\\", "\x1b1", "$(id)\x1b", "!\x1b`id`",
+	`C:\O'Brien\a b`, `'\`, `'\\a`, `'"`, "'$HOME", "'`id`",
 }
 
 func TestLine(t *testing.T) {
@@ -65,6 +66,7 @@ func TestShellQuote(t *testing.T) {
 	}
 	for s, want := range map[string]string{
 		"network.loss=0.1": "network.loss=0.1", "a b": "'a b'", "a\x1b": `"$(printf 'a\033')"`, "": "''",
+		`C:\O'Brien`: `"C:\O'Brien"`, "it's!": `'it'\''s!'`,
 	} {
 		if got := ShellQuote(s); got != want {
 			t.Errorf("%q: got %s, want %s", s, got, want)
