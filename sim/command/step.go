@@ -228,8 +228,8 @@ func (p *stepper) goTo(event uint64) {
 // already printed its records.
 func (p *stepper) printEvent() {
 	switch {
-	case len(p.event) == 0 || p.event[0].Event != p.now():
-		fmt.Fprintln(p.out, "this event has no visible effect")
+	case !p.hasRecords():
+		fmt.Fprintln(p.out, noEffect)
 	case !p.flags.verbose:
 		vocab := vocabulary.Of(p.scenario.Cluster.Server.Protocol)
 		fmt.Fprint(p.out, timeline.DescribeEvent(vocab, p.event, text.FitWidth(p.sh.width)))
@@ -242,14 +242,21 @@ func (p *stepper) printEvent() {
 	}
 }
 
+const noEffect = "this event has no visible effect"
+
+// hasRecords reports whether the current event has produced any records.
+func (p *stepper) hasRecords() bool { return len(p.event) > 0 && p.event[0].Event == p.now() }
+
 // printRecords prints the records of the current event.
 func (p *stepper) printRecords() {
+	if !p.hasRecords() {
+		fmt.Fprintln(p.out, noEffect)
+		return
+	}
 	var records sinks
 	records.addTimeline(p.sh, p.scenario, timelineOptions{verbose: true}, p.out)
 	for i := range p.event {
-		if p.event[i].Event == p.now() {
-			records.timeline.Observe(&p.event[i])
-		}
+		records.timeline.Observe(&p.event[i])
 	}
 	records.pause()
 }
