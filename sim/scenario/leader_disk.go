@@ -3,6 +3,7 @@ package scenario
 import (
 	"slices"
 
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
@@ -18,10 +19,26 @@ func warnOfHiddenDisk(r *toml.Reader, root *toml.Node, s *Scenario) {
 	if n == nil && effect != unknownDiskEffect && isChosen(r, root, timers) {
 		n = timers
 	}
-	if n != nil && c.Server.Protocol == "" && !world.SyncsBlock(c) && maySlowLeaderDisk(c) {
+	if n != nil && c.Server.Protocol == "" && !allSyncsBlock(c) && maySlowLeaderDisk(c) {
 		r.Warnf(n.At, "if only its own disk is slow or stalled, the simulated leader keeps "+
 			"committing, but %s", effect)
 	}
+}
+
+// allSyncsBlock reports whether every initial server blocks during its syncs.
+func allSyncsBlock(c *world.Config) bool {
+	for id := raft.ServerID(1); int(id) <= c.Servers; id++ {
+		blocks := c.Server.SyncsBlock
+		for _, o := range c.Own {
+			if o.Server == id && o.SyncsBlock != nil {
+				blocks = *o.SyncsBlock
+			}
+		}
+		if !blocks {
+			return false
+		}
+	}
+	return true
 }
 
 // slowDiskEffect says what a real leader does, given the value of raft.timers.
