@@ -20,7 +20,11 @@ Object.assign(keys, {
 });
 
 // word quotes a name for a shell, as sim does.
-const word = name => /^[\w./+=,:@%-]+$/.test(name) ? name : `'${name.replaceAll("'", `'\\''`)}'`;
+function word(name) {
+  if (/^[\w./+=,:@%-]+$/.test(name)) return name;
+  if (name.includes("'") && !/["$`!\u201c-\u201e]|\\(\\|$)/.test(name)) return `"${name}"`;
+  return `'${name.replaceAll("'", `'\\''`)}'`;
+}
 
 function listenToHands(page) {
   const buttons = {
