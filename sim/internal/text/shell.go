@@ -28,8 +28,9 @@ func ShellQuote(s string) string {
 // prefersDoubleQuotes reports whether s has an apostrophe, which PowerShell escapes differently,
 // and nothing that either shell interprets inside double quotes.
 func prefersDoubleQuotes(s string) bool {
-	hasEscape := strings.Contains(s+`\`, `\\`) // a last backslash would escape the closing quote
-	return strings.Contains(s, "'") && !hasEscape && !strings.ContainsAny(s, "\"$`!\u201c\u201d\u201e")
+	const interpreted = "\"$`!\u201c\u201d\u201e" // PowerShell accepts typographic quotes too
+	hasEscape := strings.Contains(s, `\\`) || strings.HasSuffix(s, `\`)
+	return strings.Contains(s, "'") && !hasEscape && !strings.ContainsAny(s, interpreted)
 }
 
 // ShellSplit splits line into words as a POSIX shell does, but without expansions. The last word is

@@ -12,7 +12,7 @@ import (
 	"raftkv/sim/internal/lab"
 )
 
-var outsideSeeds = flag.Uint64("outside", 0, "search for each safety bug with a black box's checks, with this many seeds")
+var outsideSeeds = flag.Uint64("outside", 0, "the number of seeds with which to search for each bug from the outside")
 
 // TestDetectionFromTheOutside measures, on demand, how many safety bugs stress detects with only the
 // checks that apply to a black box:
