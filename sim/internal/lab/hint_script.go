@@ -12,7 +12,7 @@ import (
 )
 
 // lateScriptHint returns a hint that lists the scripted requests that were sent late, or nil.
-func (l *Lab) lateScriptHint(s *scenario.Scenario) *Hint {
+func (l *Lab) lateScriptHint(s *scenario.Scenario, _ *Result) *Hint {
 	var late []string
 	for _, request := range world.DelaysOf(l.world).Scripted {
 		if l.isRoutine(request, s.Cluster.Client.Timeout) {

@@ -28,29 +28,35 @@ func MessageRules(s *scenario.Scenario) (rules []timeline.MessageRule) {
 	return rules
 }
 
-// lateMessageHints returns a hint for each message that a rule has delayed or duplicated, and that
-// is still in flight.
-func (l *Lab) lateMessageHints(s *scenario.Scenario) (hints []Hint) {
+// lateMessageHint returns a hint that lists the messages that a rule has delayed or duplicated, and
+// that are still in flight. It returns nil if there are none.
+func (l *Lab) lateMessageHint(s *scenario.Scenario, _ *Result) *Hint {
+	var late []string
+	last := vtime.Time(-1)
 	for _, m := range l.rules.Matches {
 		rule := &s.Cluster.Network.Exceptions[m.Rule]
 		if rule.Drops() || m.IsLost {
 			continue
 		}
-		ended := fmt.Sprintf("The run ended before the message of rule %d arrived (%v).",
-			m.Rule+1, rule)
-		earliest := m.Sent.At.Add(rule.By)
-		switch at := l.lastArrival(&m.Sent); {
-		case at >= earliest && at.Sub(0) >= s.Cluster.Duration:
-			hints = append(hints, Hint{Says: fmt.Sprintf(
-				"%s To see its effect, raise duration, and send a request after %v.", ended, at)})
-		case at >= earliest:
-			hints = append(hints, Hint{Says: fmt.Sprintf(
-				"%s To see its effect, add a request after %v.", ended, at)})
-		case rule.To.Client != 0 && rule.Delays() && earliest > l.world.Now():
-			hints = append(hints, Hint{Says: ended + " Its client no longer waits for it."})
+		earliest, at := m.Sent.At.Add(rule.By), l.lastArrival(&m.Sent)
+		isAbandoned := rule.To.Client != 0 && rule.Delays() && earliest > l.world.Now()
+		if at >= earliest {
+			last = max(last, at)
+		} else if !isAbandoned {
+			continue
 		}
+		late = append(late, fmt.Sprintf("the message of rule %d arrived (%v)", m.Rule+1, rule))
 	}
-	return hints
+	if len(late) == 0 {
+		return nil
+	}
+	advice := "Its client no longer waits for it."
+	if last.Sub(0) >= s.Cluster.Duration {
+		advice = fmt.Sprintf("To see its effect, raise duration, and send a request after %v.", last)
+	} else if last >= 0 {
+		advice = fmt.Sprintf("To see its effect, add a request after %v.", last)
+	}
+	return &Hint{Says: "The run ended before " + joinFirstFew(late) + ". " + advice}
 }
 
 // lastArrival returns the time at which the last copy of the message in r will arrive. It returns

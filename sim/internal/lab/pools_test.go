@@ -69,7 +69,7 @@ func TestUniformArrivalsBeginAtTheirRate(t *testing.T) {
 
 func TestPreloadDoesNotMeetMinAnsweredRatio(t *testing.T) {
 	const crash = `fault=[{at="2500ms",do="crash",nodes=["n1","n2","n3"]}]`
-	for _, expect := range []string{"expect={}", "expect.min_answered_ratio=0.01"} {
+	for _, expect := range []string{"expect={}", "expect.min_answered_ratio=0.01", "expect.min_answered_ratio=0.9"} {
 		if r := new(Lab).Run(recoveryCase(t, "timed", expect), 1, nil); r.Status != Pass {
 			t.Errorf("%s, without faults: %v", expect, r.Status)
 		}
