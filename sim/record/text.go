@@ -33,16 +33,47 @@ func Digest(command string) uint64 {
 	if command == "" {
 		return 0
 	}
-	const offset, prime = 14695981039346656037, 1099511628211
-	h := uint64(offset)
+	h := uint64(fnvOffset)
 	if len(command) > WholeMax {
 		for ; len(command) >= 8; command = command[8:] {
-			h = (h ^ binary.LittleEndian.Uint64([]byte(command[:8]))) * prime
+			h = (h ^ binary.LittleEndian.Uint64([]byte(command[:8]))) * fnvPrime
 			h ^= h >> 32 // mix the high bytes of the word into the low bits
 		}
 	}
-	for i := 0; i < len(command); i++ {
-		h = (h ^ uint64(command[i])) * prime
+	for ; len(command) >= len(padding); command = command[len(padding):] {
+		if block := command[:len(padding)]; block == padding {
+			h = h*paddingFactor + paddingTerms[h%64]
+		} else {
+			h = addBytes(h, block)
+		}
+	}
+	return addBytes(h, command)
+}
+
+const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211
+
+// addBytes extends the FNV-1a hash h with the bytes of s.
+func addBytes(h uint64, s string) uint64 {
+	for i := range len(s) {
+		h = (h ^ uint64(s[i])) * fnvPrime
 	}
 	return h
+}
+
+// padding is a block of the dots that make up most of a long generated value.
+const padding = "................................................................"
+
+// XOR with a dot changes only the low six bits of a hash, and in a product no higher bit affects
+// those. Therefore addBytes(h, padding) == h*paddingFactor + paddingTerms[h%64] for every h.
+var paddingFactor, paddingTerms = paddingCoefficients()
+
+func paddingCoefficients() (factor uint64, terms [64]uint64) {
+	factor = 1
+	for range len(padding) {
+		factor *= fnvPrime
+	}
+	for h := range uint64(len(terms)) {
+		terms[h] = addBytes(h, padding) - h*factor
+	}
+	return factor, terms
 }

@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"hash/fnv"
 	"strings"
 	"testing"
 )
@@ -28,4 +29,24 @@ func TestValueOf(t *testing.T) {
 			seen[other] = i
 		}
 	}
+}
+
+// TestDigestOfPadding compares the shortcut for padding with plain FNV-1a. Every byte value appears at every position of
+// three blocks, so that a block of padding follows each value of the hash's low bits.
+func TestDigestOfPadding(t *testing.T) {
+	compare := func(command string) {
+		plain := fnv.New64a()
+		plain.Write([]byte(command))
+		if got := Digest(command); got != plain.Sum64() {
+			t.Fatalf("Digest(%q) = %x, want %x", command, got, plain.Sum64())
+		}
+	}
+	dots := strings.Repeat(".", 3*len(padding)+1)
+	for i := range len(dots) {
+		compare(dots[i:])
+		for c := range 256 {
+			compare(dots[:i] + string([]byte{byte(c)}) + dots[i+1:])
+		}
+	}
+	compare(strings.Repeat(".", WholeMax))
 }

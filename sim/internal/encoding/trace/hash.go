@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/bits"
 
@@ -97,14 +98,15 @@ func (h Hash) addWord(w uint64) Hash {
 // unambiguous.
 func (h Hash) addString(s string) Hash {
 	h = h.addWord(uint64(len(s)))
-	for len(s) > 0 {
-		var w uint64
-		n := min(len(s), 8)
-		for i := range n {
-			w |= uint64(s[i]) << (8 * i)
-		}
-		h = h.addWord(w)
-		s = s[n:]
+	for ; len(s) >= 8; s = s[8:] {
+		h = h.addWord(binary.LittleEndian.Uint64([]byte(s[:8])))
 	}
-	return h
+	if s == "" {
+		return h
+	}
+	var last uint64
+	for i := range len(s) {
+		last |= uint64(s[i]) << (8 * i)
+	}
+	return h.addWord(last)
 }

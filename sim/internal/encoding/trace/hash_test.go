@@ -57,3 +57,21 @@ func TestHashTellsNeighbouringTextsApart(t *testing.T) {
 		t.Error("two requests have one hash")
 	}
 }
+
+// TestHashOfStrings compares addString with a version that assembles each word from single bytes.
+func TestHashOfStrings(t *testing.T) {
+	const text = "three words, \x00\xff and a part"
+	for n := range len(text) + 1 {
+		words := make([]uint64, (n+7)/8)
+		for i := range n {
+			words[i/8] |= uint64(text[i]) << (i % 8 * 8)
+		}
+		want := Hash(1).addWord(uint64(n))
+		for _, w := range words {
+			want = want.addWord(w)
+		}
+		if got := Hash(1).addString(text[:n]); got != want {
+			t.Errorf("the hash of %q is %v, want %v", text[:n], got, want)
+		}
+	}
+}
