@@ -31,7 +31,8 @@ type Operation struct {
 	Read    string  // the value that a get returned
 
 	// Position identifies the log entry whose application produced the response. It is zero if
-	// there is no such entry.
+	// there is no such entry. After a retry it may be the entry of a duplicate, and the request may
+	// have taken effect at an earlier entry.
 	Position raft.LogState
 }
 
