@@ -3,6 +3,7 @@ package trial
 import (
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -230,5 +231,8 @@ func (g *Generator) saveFailure() {
 	if path := failureDirOf(g.t).save(g.t, s, &r.Result); path != "" {
 		g.t.Log("smallest failing scenario:\n" +
 			debugCommands(path, event, s.Cluster.Server.Protocol))
+		if r.passed() {
+			g.t.Log(strings.Join(ownFailureNote(g.t, ""), "\n"))
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -111,5 +112,6 @@ func (v *savedScenarios) report(t *testing.T, hasFailed bool) bool {
 	t.Log("The property fails with a saved scenario, not with the draw or the fail file above.\n" +
 		"If the scenario no longer applies, delete its file.\n" +
 		debugCommands(v.current.path, 0, v.current.Cluster.Server.Protocol))
+	t.Log(strings.Join(ownFailureNote(t, ""), "\n")) // NewGenerator has seen it pass the checks
 	return true
 }

@@ -111,6 +111,9 @@ func TestGeneratorFindsAndShrinksABug(t *testing.T) {
 	if r.Status != lab.Violated || r.Violation.Check != check.Durability {
 		t.Errorf("the saved run is %v: %+v", r.Status, r.Violation)
 	}
+	if strings.Contains(output, " PASS") {
+		t.Errorf("the log says that a violation replays as a pass:\n%s", output)
+	}
 	// One crash suffices, but a nemesis may inject a few other faults before it.
 	if c := &s.Cluster; len(c.Faults) > 4 || c.Clients > 1 || len(c.Own)+len(c.Network.Exceptions) > 0 {
 		t.Errorf("the saved scenario is not minimal:\n%s", output)
@@ -129,6 +132,7 @@ func TestGeneratorSavesTheScenarioOfAFailedAssertion(t *testing.T) {
 			if r.Status != lab.Pass || len(s.Cluster.Faults) == 0 || mode != "before run" && r.Struck.Began == 0 {
 				t.Errorf("the saved run is %v with %d faults:\n%s", r.Status, r.Struck.Began, output)
 			}
+			expect(t, output, " PASS", " go test -run '^TestUserProperty$'\n")
 		})
 	}
 }

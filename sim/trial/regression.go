@@ -47,7 +47,7 @@ func (f failureDir) recheck(t *testing.T, s scenario.Resolved, path string, budg
 	r.Saved, r.OtherFailures = searched.Compare(s.Saved, &r.Result), searched.Others
 	switch {
 	case !r.passed():
-		t.Error(r.report(path, s.Cluster.Server.Protocol))
+		t.Error(r.report(path, s.Cluster.Server.Protocol, elsewhere(testCommand(t))))
 	case isHidden && searched.Runs > 0 && searched.Passed == 0 && !r.Saved.SameFailure:
 		t.Error(caveat.AllKnown)
 	case r.IsKnownFailure():

@@ -74,17 +74,36 @@ func debugCommands(path string, event uint64, protocol string) string {
 }
 
 // commandLine returns a line break, the label, and a command that passes the run saved at path to
-// the given verb of sim. The command uses -mod=mod because the user's go.mod may lack modules that
-// sim needs.
+// the given verb of sim.
 func commandLine(label, verb, path, protocol string, flags ...string) string {
 	if full, err := filepath.Abs(path); err == nil {
 		path = full // works in any directory of the module
 	}
-	words := []string{"go run -mod=mod raftkv/sim", verb, text.ShellQuote(path)}
+	words := []string{program(protocol), verb, text.ShellQuote(path)}
 	if module, err := filepath.Abs(protocol); err == nil && guest.IsPath(protocol) {
 		words = append(words, "-set", text.ShellQuote("protocol="+module))
-	} else if p, isGuest := guest.Named(protocol); isGuest {
-		words[0] = cmp.Or(p.Command, "SIM")
 	}
 	return fmt.Sprintf("\n  %-12s %s", label, strings.Join(append(words, flags...), " "))
 }
+
+// program returns the command that starts a sim with the protocol. It uses -mod=mod because the
+// user's go.mod may lack modules that sim needs.
+func program(protocol string) string {
+	if p, isGuest := guest.Named(protocol); isGuest && !guest.IsPath(protocol) {
+		return cmp.Or(p.Command, "SIM")
+	}
+	return "go run -mod=mod raftkv/sim"
+}
+
+// arguments returns the arguments of sim that select the named scenario with the settings.
+func (settings Settings) arguments(name string) string {
+	words := "-scenario " + text.ShellQuote(name)
+	for _, setting := range settings {
+		words += " -set " + text.ShellQuote(setting)
+	}
+	return words
+}
+
+// elsewhere returns a line break and the entry for a command that repeats a failure in the test's
+// directory on any machine. The reader of a CI log does not have the file that the test has saved.
+func elsewhere(command string) string { return fmt.Sprintf("\n  %-12s %s", "elsewhere", command) }

@@ -53,7 +53,7 @@ func TestOfSomebody(t *testing.T) {
 	if len(args) > 2 && args[2] == "idle.toml" {
 		watchdog.Limit = 100 * time.Millisecond
 	}
-	trial.Run(t, trial.Seeds(first, last), args[2:]...)
+	trial.Set(strings.Fields(os.Getenv(settingsVariable))...).Run(t, trial.Seeds(first, last), args[2:]...)
 }
 
 // userTest is the test that TestOfSomebody is running. The guest "hasty" fails that test during its
@@ -97,8 +97,9 @@ func TestAStepThatDoesNotReturn(t *testing.T) {
 }
 
 const (
-	argsVariable = "RAFTKV_TRIAL"
-	saved        = "testdata/trial/TestOfSomebody"
+	argsVariable     = "RAFTKV_TRIAL"
+	settingsVariable = "RAFTKV_TRIAL_SETTINGS"
+	saved            = "testdata/trial/TestOfSomebody"
 )
 
 // runUserTest runs TestOfSomebody in dir and returns its output.
@@ -189,6 +190,26 @@ func TestTheFirstFailureIsToldAndSaved(t *testing.T) {
 			t.Errorf("the run is held to have %d leaders, though the judges alone convict it", s.Expect.MinLeaders)
 		}
 	}
+}
+
+// TestLogReproducesFailure checks that the log has a command that needs no saved file, and gives the same trace.
+func TestLogReproducesFailure(t *testing.T) {
+	const setting = "network.loss=0.01"
+	dir := dirWith(t, "liar.toml", lyingDisks)
+	output, _ := runUserTest(t, dir, "1 200 liar.toml", settingsVariable+"="+setting)
+	_, rest, _ := strings.Cut(output, " raftkv/sim -scenario liar.toml -set "+setting+" -seed ")
+	var seed uint64
+	if _, err := fmt.Sscan(rest, &seed); err != nil {
+		t.Fatalf("the log has no command with the scenario, the setting, and the seed:\n%s", output)
+	}
+	s, err := scenario.Parse("liar.toml", []byte(setting+"\n"+lyingDisks))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(t, output, new(lab.Lab).Run(s, seed, nil).Hash.String())
+
+	output, _ = runUserTest(t, dir, "1 200 liar.toml") // replays the saved run
+	expect(t, output, fmt.Sprintf(" go test -run '^TestOfSomebody$/^liar-%d$'\n", seed))
 }
 
 // TestWhatIsSavedRunsFirst checks that saved runs are replayed first, and that new seeds run only
