@@ -1,0 +1,44 @@
+package command
+
+import (
+	"bufio"
+	"bytes"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/apps/results"
+	"raftkv/sim/internal/lab"
+)
+
+// TestVerdictOfLongRunPrecedesSaving also checks that the last verdict is right if saving finds another trace.
+func TestVerdictOfLongRunPrecedesSaving(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "unmet.toml", "expect.min_leaders = 9")
+	s, err := load("unmet.toml", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct{ isLong, differs bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
+		result := (&lab.Lab{Thorough: true}).Run(s.Scenario, 1, nil)
+		if test.isLong {
+			result.Records = results.TraceRecords + 1
+		}
+		if test.differs {
+			result.Hash++
+		}
+		var output bytes.Buffer
+		sh, out := &shell{stdout: &output, stderr: &output}, bufio.NewWriter(&output)
+		if err := new(runOptions).saveAndPrint(sh, s.Scenario, &result, 0, out); err != nil {
+			t.Fatal(err)
+		}
+		out.Flush()
+		before, after, isSaved := strings.Cut(output.String(), "saved in ")
+		if !isSaved || strings.Contains(before, "UNMET: ") != test.isLong {
+			t.Errorf("%+v: the order is wrong:\n%s", test, &output)
+		}
+		if strings.Contains(after, "NONDETERMINISTIC: ") != test.differs ||
+			(result.Status == lab.Nondeterministic) != test.differs {
+			t.Errorf("%+v: the status is %s, and the output is:\n%s", test, result.Status, &output)
+		}
+	}
+}
