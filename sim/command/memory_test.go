@@ -50,3 +50,26 @@ func TestLargeValuesTakeLittleMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestLargePreloadGetsOnlyAWarning(t *testing.T) {
+	if !inOwnProcess(t) {
+		return
+	}
+	sysinfo.MemoryLimit = func() uint64 { return 200 << 20 }
+	sysinfo.HardMemoryLimit = sysinfo.MemoryLimit
+	t.Chdir(t.TempDir())
+	mustWrite(t, "big.toml", `duration = "100ms"
+workload = {keys = {count = 100000}, value_size = "100KB", pool = [{name = "load", num_clients = 1, preload = true}]}
+expect.min_answered_ratio = 0`)
+	for line, want := range map[string]int{
+		"big.toml@1 -q":                              1,
+		"sweep big.toml -seeds 1-2":                  1,
+		"big.toml@1 -q -set workload.keys.count=100": 0,
+		"big.toml@1 -q -set workload.value_size=9":   1,
+	} {
+		code, _, stderr := typed(line)
+		if got := strings.Count(stderr, "sim: warning:"); code != exitPass || got != want {
+			t.Errorf("%s: exit code %d and %d warnings, want a pass and %d: %s", line, code, got, want, stderr)
+		}
+	}
+}

@@ -275,15 +275,21 @@ func (sh *shell) load(name string, set []scenario.Assignment) (scenario.Resolved
 	s, err := load(name, set)
 	end()
 	for _, w := range toml.WarningsOf(s) {
-		if sh.stderr != nil && !slices.Contains(sh.warned, w.String()) {
-			sh.warned = append(sh.warned, w.String())
-			sh.tell("sim: warning: %s", w.String())
-		}
+		sh.warnOnce(w.String())
 	}
 	if err == nil {
+		sh.warnOfPreload(s.Scenario)
 		err = checkMemory(s.Scenario)
 	}
 	return s, err
+}
+
+// warnOnce prints a warning, unless it has been printed before.
+func (sh *shell) warnOnce(warning string) {
+	if sh.stderr != nil && !slices.Contains(sh.warned, warning) {
+		sh.warned = append(sh.warned, warning)
+		sh.tell("sim: warning: %s", warning)
+	}
 }
 
 var errTooLarge = errors.New("the scenario is too large to run")

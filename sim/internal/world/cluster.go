@@ -23,12 +23,13 @@ type cluster struct {
 
 	blackBoxes  bool // the servers are black boxes
 	submissions server.Submissions
+	encoder     server.Encoder
 }
 
 func (c *cluster) reset(config *Config, machines claims.Machines) {
 	count := config.Identities()
 	*c = cluster{
-		config: config, servers: c.servers, identities: raft.Servers(count),
+		config: config, servers: c.servers, encoder: c.encoder, identities: raft.Servers(count),
 		members: raft.Servers(config.Servers), outsiders: machines.Outsiders(),
 		blackBoxes: config.Server.IsBlackBox(), submissions: server.Submissions{Machines: machines},
 	}
@@ -39,6 +40,7 @@ func (c *cluster) reset(config *Config, machines claims.Machines) {
 	for id := range c.servers {
 		c.servers[id].SetHistory(nil)
 		c.servers[id].SetSubmissions(&c.submissions)
+		c.encoder.Attach(&c.servers[id])
 	}
 }
 

@@ -61,6 +61,7 @@ func (r *harness) start(seed uint64) {
 	r.queue.Reset()
 	r.clock.Reset(r.observe)
 	r.clock.Next()
+	new(Encoder).Attach(&r.server)
 	r.server.Start(1, raft.Membership{Voters: raft.Servers(3)}, &r.config, seed, &r.queue, &r.clock)
 }
 

@@ -15,9 +15,6 @@ import (
 type snapshot struct {
 	raft.Snapshot        // zero if no snapshot is in progress
 	write         uint64 // number of the write that contains it; 0 until written
-	buffer        []byte // reused for encoding the store
-
-	interned unique.Handle[string] // keeps the last large snapshot available to other servers
 
 	// These fields are used instead of write if the disk has a separate snapshot file.
 	file        fileState
@@ -44,14 +41,25 @@ func (s *snapshot) clear() {
 // internedMin is the size in bytes from which sharing a snapshot is worth the time to hash it.
 const internedMin = 16 << 10
 
-// encoded returns the contents of s.buffer. Equal snapshots of different servers share their
+// An Encoder holds the buffer in which the servers of a run encode their stores, one at a time.
+type Encoder struct {
+	buffer []byte
+	last   unique.Handle[string] // keeps the last large snapshot available to other servers
+}
+
+// Attach makes s use e. It must be called before s takes a snapshot.
+func (e *Encoder) Attach(s *Server) { s.encoder = e }
+
+// encode returns the encoding of the store of s. Equal snapshots of different servers share their
 // memory, because each disk keeps all those that it has written since the first entry of its log.
-func (s *snapshot) encoded() string {
-	if len(s.buffer) < internedMin {
-		return string(s.buffer)
+// Each server still encodes its own store, so that sharing cannot hide a difference.
+func (e *Encoder) encode(s *Server) string {
+	e.buffer = s.encodeStore(e.buffer[:0])
+	if len(e.buffer) < internedMin {
+		return string(e.buffer)
 	}
-	s.interned = unique.Make(string(s.buffer))
-	return s.interned.Value()
+	e.last = unique.Make(string(e.buffer))
+	return e.last.Value()
 }
 
 func (s *snapshot) isUnwritten() bool {
@@ -89,10 +97,9 @@ func (s *Server) takeSnapshot() EffectKind {
 	if !s.traits.earlySnapshots {
 		taken.renameAfter = s.disk.Issued()
 	}
-	taken.buffer = s.encodeStore(taken.buffer[:0])
 	taken.Snapshot = raft.Snapshot{
 		LogState: s.lastApplied(),
-		Data:     taken.encoded(), Membership: s.driver.appliedMembership(),
+		Data:     s.encoder.encode(s), Membership: s.driver.appliedMembership(),
 	}
 	event := s.snapshotRecord(record.SnapshotTaken, &taken.Snapshot)
 	event.Term = s.recorded.term
