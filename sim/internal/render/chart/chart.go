@@ -10,6 +10,8 @@
 package chart
 
 import (
+	"slices"
+
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -34,11 +36,12 @@ type Chart struct {
 	Protocol string         // the servers' protocol, which selects the terminology
 	Origin   *record.Origin // set for real servers' logs; nil for a simulated run
 
-	end      vtime.Time // time of the last record
-	requests requests
-	pools    []pool
-	faults   faults
-	servers  servers
+	end         vtime.Time // time of the last record
+	lastRequest vtime.Time // when a request of any pool was last sent or returned
+	requests    requests
+	pools       []pool
+	faults      faults
+	servers     servers
 
 	leaderless vtime.Duration // the time with no leader before an extension
 }
@@ -57,6 +60,7 @@ func (c *Chart) Observe(r *record.Record) {
 	switch r.Kind {
 	case record.Invoked, record.Returned:
 		if r.Action != record.OpenSession {
+			c.lastRequest = r.At
 			c.observeRequest(r)
 		}
 	case record.FaultBegan, record.FaultEnded, record.Healed:
@@ -69,22 +73,38 @@ func (c *Chart) Observe(r *record.Record) {
 
 // Pictures draws the charts of the records observed so far, as if the run ended with the last one.
 func (c *Chart) Pictures() []Picture {
-	t := c.timeline()
-	requests := c.requests.through(c.end)
+	end := c.endOfLoad()
+	t, requests := c.timeline(end), c.requests.through(end)
 	return []Picture{
 		drawLatency(t, requests),
 		drawThroughput(t, requests),
-		drawLeaders(t, c.servers.through(c.end)),
+		c.Leaders(),
 		drawDistribution(requests),
 	}
 }
 
-// Leaders draws only the leader chart, which is the only chart available for real servers' logs.
-func (c *Chart) Leaders() Picture { return drawLeaders(c.timeline(), c.servers.through(c.end)) }
+// endOfLoad returns the end of the time axis for requests. It omits the time after healing in which
+// none was outstanding anymore. It omits no earlier time, because clients may have waited for a
+// leader without sending anything.
+func (c *Chart) endOfLoad() vtime.Time {
+	if c.faults.healed == 0 || len(c.requests.open) > 0 {
+		return c.end
+	}
+	return max(c.faults.healed, c.lastRequest)
+}
 
-func (c *Chart) timeline() *timeline {
+// Leaders draws only the leader chart, which is the only chart available for real servers' logs.
+func (c *Chart) Leaders() Picture {
+	return drawLeaders(c.timeline(c.end), c.servers.through(c.end))
+}
+
+func (c *Chart) timeline(end vtime.Time) *timeline {
+	faults := slices.DeleteFunc(c.faults.through(end), func(s span) bool { return s.from > end })
+	for i := range faults {
+		faults[i].to = min(faults[i].to, end)
+	}
 	return &timeline{
-		end: max(c.end, 1), faults: c.faults.through(c.end), healed: c.faults.healed,
+		end: max(end, 1), faults: faults, healed: c.faults.healed,
 		vocab:      vocabulary.Of(c.Protocol).WithOrigin(c.Origin),
 		isExtended: c.faults.isExtended, leaderless: c.leaderless, pools: c.activePools(),
 	}

@@ -52,7 +52,7 @@ func (p *Page) Observe(r *record.Record) {
 // ObserveTimer records a change of an election timer. Use it as [lab.Lab.OnElectionTimer].
 func (p *Page) ObserveTimer(c lab.TimerChange) { p.view.ObserveTimer(c) }
 
-// Charts returns the charts that appear below the diagram. They cover the whole run.
+// Charts returns the charts that appear below the diagram. They are not limited to its events.
 func (p *Page) Charts() []chart.Picture { return p.chart.Pictures() }
 
 // Write finishes the page and writes it to w.
@@ -68,8 +68,9 @@ func (p *Page) Write(w io.Writer) error {
 	fmt.Fprintf(progress.begin(), "%s\n", p.view.Progress(p.scenario))
 	page := templateData{
 		Heading: p.view.Heading(), Opens: p.initialEvent, Pools: lab.PoolSummaries(p.result),
-		TOML:   string(p.scenario.Seeded(p.result.Seed).Record(scenario.Saved{})),
-		Result: template.JS(p.result.JSON(0)), Around: template.JS(around),
+		Unavailable: lab.Unavailability(p.result),
+		TOML:        string(p.scenario.Seeded(p.result.Seed).Record(scenario.Saved{})),
+		Result:      template.JS(p.result.JSON(0)), Around: template.JS(around),
 		Trace: p.trace.text(), Story: p.timeline.text(), Progress: progress.text(),
 	}
 	for _, picture := range p.Charts() {
@@ -84,15 +85,16 @@ func (p *Page) Write(w io.Writer) error {
 // templateData is the data for the page.html template.
 type templateData struct {
 	view.Heading
-	Opens    uint64 // initial event; 0 lets the page's script choose
-	TOML     string
-	Pools    []text.Labeled
-	Pictures []template.HTML
-	Result   template.JS
-	Around   template.JS // see [view.View.Metadata]
-	Trace    template.HTML
-	Story    template.HTML
-	Progress template.HTML // see [view.View.Progress]
+	Opens       uint64 // initial event; 0 lets the page's script choose
+	TOML        string
+	Unavailable string
+	Pools       []text.Labeled
+	Pictures    []template.HTML
+	Result      template.JS
+	Around      template.JS // see [view.View.Metadata]
+	Trace       template.HTML
+	Story       template.HTML
+	Progress    template.HTML // see [view.View.Progress]
 }
 
 // A gzipBuffer compresses data for embedding in a page.
