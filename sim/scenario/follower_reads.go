@@ -4,6 +4,7 @@ import (
 	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
@@ -31,8 +32,8 @@ func rejectReadIndexRules(r *toml.Reader, rules *toml.Node, p *guest.Protocol) {
 	}
 }
 
-// warnOfUnusedFollowers warns of follower reads in a read mode that has none, and of clients that
-// begin at a follower and never get to the leader.
+// warnOfUnusedFollowers warns of follower reads in a read mode that has none, and of requests that
+// go to a follower and never get to the leader.
 func warnOfUnusedFollowers(r *toml.Reader, root *toml.Node, s *Scenario) {
 	if s.generate {
 		return
@@ -42,8 +43,23 @@ func warnOfUnusedFollowers(r *toml.Reader, root *toml.Node, s *Scenario) {
 	if c.Server.Raft.FollowerReads && !mayConfirmReads(c) && isChosen(r, root, n) {
 		r.Warnf(n.At, `follower_reads has no effect (raft.reads is not "read_index" or "lease")`)
 	}
-	n = nodeAt(root, "workload.route")
-	if c.Client.Route == client.Nearest && c.Client.Retry == 0 && isChosen(r, root, n) {
+	if n = nodeAt(root, "workload.route"); isChosen(r, root, n) {
+		warnOfRoute(r, n, c)
+	}
+}
+
+// warnOfRoute warns if the route n, which the user has chosen, does not apply to some requests or
+// does not get them to the leader.
+func warnOfRoute(r *toml.Reader, n *toml.Node, c *world.Config) {
+	isStale := func(o *operation.Row) bool {
+		return o.IsRead() && c.Server.Reads == server.ReadStale
+	}
+	needsLeader := func(o *operation.Row) bool { return !isStale(o) }
+	switch load := &c.Client; {
+	case load.Route == client.KnownLeader && client.Uses(load, isStale):
+		r.Warnf(n.At, `stale reads ignore route = "leader", and go to a random server; to read `+
+			`locally at the leader, set raft.reads = "lease"`)
+	case load.Route == client.Nearest && load.Retry == 0 && client.Uses(load, needsLeader):
 		r.Warnf(n.At, "a request that a follower rejects is not sent to the leader; "+
 			`set workload.retry, for example to "1ms"`)
 	}

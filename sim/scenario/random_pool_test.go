@@ -32,6 +32,10 @@ func (w *fileBuilder) pools() {
 		p := client.Pool{Name: fmt.Sprint("p", i)}
 		w.line("[[workload.pool]]\nname = %q", p.Name)
 		p.Clients = uint32(w.int("num_clients", 0, clientsMax-int(c.Clients)))
+		if w.include("region") {
+			p.Region = "remote"
+			w.line("region = %q", p.Region)
+		}
 		if w.include("keys") {
 			var own client.Config
 			w.keys(&own)
@@ -58,7 +62,7 @@ func (w *fileBuilder) poolLoad(p *client.Pool) {
 	}
 	if w.include("arrivals") {
 		rate := uint64(w.int("arrivals.rate", 1, 1000))
-		p.Arrivals = new(client.SharedArrivals(1000*rate, false, world.Unpooled(&w.want.Cluster)))
+		p.Arrivals = new(client.SharedArrivals(1000*rate, random.Exponential, world.Unpooled(&w.want.Cluster)))
 	} else if w.include("think_time") {
 		p.ThinkTime = new(w.dist("think_time"))
 	}

@@ -60,10 +60,7 @@ func readPlaces(r *toml.Reader, n *toml.Node) (places []network.Place) {
 				text.JoinOr(partyWords(r)))
 		}
 		p := network.Place{Server: named.Server, Client: named.Client}
-		region, ok := toml.Label.Read(r, c)
-		if _, server := parseServer(region); ok && server {
-			ok = r.Reject(c, `a region cannot have a server's name; use a name such as "us"`)
-		}
+		region, ok := regionName().Read(r, c)
 		p.Region = region
 		if ok {
 			places = append(places, p)
@@ -73,6 +70,20 @@ func readPlaces(r *toml.Reader, n *toml.Node) (places []network.Place) {
 		return cmp.Or(cmp.Compare(a.Client, b.Client), cmp.Compare(a.Server, b.Server))
 	})
 	return places
+}
+
+// regionName returns the parser of the name of a region.
+func regionName() toml.ValueKind[string] {
+	k := toml.Label
+	k.Example = `"us"`
+	k.Read = func(r *toml.Reader, n *toml.Node) (string, bool) {
+		region, ok := toml.Label.Read(r, n)
+		if _, server := parseServer(region); ok && server {
+			ok = r.Reject(n, `a region cannot have a server's name; use a name such as "us"`)
+		}
+		return region, ok
+	}
+	return k
 }
 
 // partyNamed returns the server or client with the given name, and reports whether it exists.

@@ -25,6 +25,11 @@ func TestWarningsOfLoads(t *testing.T) {
 		{pool + "preload = true", 0},
 		{pool + "stop = '1s'", 1},
 		{"num_clients = 0" + pool + "stop = '1s'", 0},
+		{"raft.reads = 'stale'", 0},
+		{"raft.reads = 'stale'\nworkload.route = 'leader'", 1},
+		{"raft.reads = 'stale'\nworkload = {route = 'leader', mix = {write = 1}}", 0},
+		{"raft.reads = 'stale'\nworkload = {route = 'nearest', mix = {get = 1}}", 0},
+		{"raft.reads = 'stale'\nworkload.route = 'nearest'", 1}, // followers reject the writes
 	} {
 		s, err := Read(Input{Name: "load.toml", Data: []byte(test.text)})
 		if err != nil {

@@ -103,6 +103,7 @@ func (f wholeFitter) fit(r *toml.Reader, root *toml.Node) {
 
 	const noSessions = "the clients of a whole server have no sessions"
 	replace(r, root, "workload.retry", `"off"`, noSessions)
+	replace(r, root, "workload.retry_max", `"off"`, noSessions)
 	replace(r, root, "workload.give_up", `"off"`, noSessions)
 	if n := nodeAt(root, "workload.sessions"); n != nil && n.Value == false {
 		r.Reject(n, "the clients of a whole server never retry; remove the key")

@@ -10,11 +10,12 @@ import (
 // clientRegions returns the region of each client, starting with c1, or nil if there are no
 // regions. A client without a region has "".
 func clientRegions(c *world.Config) []string {
-	if len(c.Network.Places) == 0 {
+	places := world.Places(c)
+	if len(places) == 0 {
 		return nil
 	}
 	regions := make([]string, c.Clients)
-	for _, p := range c.Network.Places {
+	for _, p := range places {
 		if p.Client != 0 && p.Client <= c.Clients {
 			regions[p.Client-1] = p.Region
 		}

@@ -81,6 +81,7 @@ const (
 	Route     Purpose = 20 // the server that a client tries if it knows no leader
 	Arrival   Purpose = 21 // arrival time of a client's next request
 	ValueSize Purpose = 22 // size of a value
+	Backoff   Purpose = 23 // jitter of the delay before a retry
 
 	FaultLoss      Purpose = 30 // whether a fault drops a message
 	FaultDuplicate Purpose = 31 // whether a fault duplicates a message

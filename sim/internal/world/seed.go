@@ -32,7 +32,7 @@ func IsRandomized(c *Config) bool {
 	return slices.Contains([]bool{
 		c.Draws(), c.Server.IsBlackBox(), c.Groups.Count > 0, c.Drift.Min != c.Drift.Max,
 		caller.FalseUnreachable|caller.RepeatPersisted|caller.EarlyTimeouts != 0,
-		caller.InvalidChanges != 0, caller.MixedLimits,
+		caller.InvalidChanges != 0, caller.MixedLimits, *client.RetryMax(&c.Client) != 0,
 		c.Requests() > len(c.Client.Script), c.Client.Route == client.Challenge,
 		hasRandomLinks(&c.Network), slices.ContainsFunc(c.Faults, isRandomFault),
 		len(c.Waits) == 0 && c.hasRandomServers(), // with Waits, their streams have a fixed seed

@@ -58,6 +58,7 @@ var excluded = map[string]string{
 	"fault.do=upgrade":      "it needs a whole server with two versions",
 	"fault.at_line":         "only stall has it",
 	"workload.start":        "it only times the requests, as the sampled think times and bursts do",
+	"workload.retry_max":    "it only times the retries, as the sampled delays do",
 	"workload.stop":         "likewise",
 	"workload.pool":         "it sends the same requests as [workload]; package lab tests random pools",
 	"workload.preload":      "it needs a whole server with a preload",

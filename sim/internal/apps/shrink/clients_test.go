@@ -5,6 +5,7 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/scenario"
 )
 
@@ -59,5 +60,35 @@ func TestSmallerClustersKeepTheOtherTargets(t *testing.T) {
 		if got != want {
 			t.Errorf("%s without n1 and c3: got %q, want %q", target, got, want)
 		}
+	}
+}
+
+// TestFreezingKeepsRegionsAndRemovesJitter uses a pool whose distance makes it time out and retry.
+func TestFreezingKeepsRegionsAndRemovesJitter(t *testing.T) {
+	s, err := scenario.Parse("s.toml", []byte(`num_nodes = 1
+num_clients = 0
+regions.n1 = "us"
+network = {latency = "1ms", link = [{between = ["us", "eu"], latency = "700ms"}]}
+[workload]
+retry = "50ms"
+retry_max = "1s"
+sessions = false
+mix = {append = 1}
+pool = [{name = "far", num_clients = 2, region = "eu", stop = "3s", arrivals = {rate = 2, dist = "constant"}}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := newShrinker(s, Options{})
+	h.first.Events, h.best.Events = 1000, 1000
+	frozen, err := scenario.Parse("case.toml", h.recorded(s, 1, onlyLost).Short())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := new(lab.Lab).Run(frozen, 7, nil); r.Failure() != check.Sessions.String() || !isFrozen(frozen) {
+		t.Errorf("violation %+v, want one of sessions with any seed:\n%s", r.Violation, frozen.Short())
+	}
+	*client.RetryMax(&frozen.Cluster.Client) = frozen.Cluster.Client.Retry
+	if isFrozen(frozen) {
+		t.Error("a case with jitter counts as frozen")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -70,6 +71,9 @@ func Clients(s *scenario.Scenario) Assumption {
 	then := "do not retry"
 	if c.Retry > 0 {
 		then = "retry after " + vocabulary.Duration(c.Retry)
+	}
+	if limit := *client.RetryMax(c); limit > 0 {
+		then += ", with jitter and exponential backoff up to " + vocabulary.Duration(limit)
 	}
 	return Assumption{"workload.timeout", fmt.Sprintf("Clients time out after %s and %s. A "+
 		"client with a longer timeout can wait longer", vocabulary.Duration(c.Timeout), then)}

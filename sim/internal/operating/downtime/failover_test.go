@@ -1,10 +1,12 @@
 package downtime
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
 )
 
@@ -38,5 +40,24 @@ func TestNoFailoverNamesTheKey(t *testing.T) {
 			t.Errorf("%s=%s: got %v, want an error that names the key", set[0], set[1], err)
 		}
 		golden.Error(t, set[0]+"="+set[1], err)
+	}
+}
+
+func TestCrashKeepsRegionsOfPools(t *testing.T) {
+	const file = "../../../../testdata/figures/remote-pool.toml"
+	for clients, hasLinks := range map[string]bool{"2": true, "0": false} {
+		set := overrides([][2]string{{"workload.pool[0].num_clients", clients}})
+		own, err := scenario.Find(file, set...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := scenario.Find(file, append(set, Crash(own.Scenario)...)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := &got.Cluster.Network
+		if !slices.Equal(n.Places, world.Places(&own.Cluster)) || len(n.Differences) > 0 != hasLinks {
+			t.Errorf("with %s clients in the pool:\n%s", clients, got.Short())
+		}
 	}
 }

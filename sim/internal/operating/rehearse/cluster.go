@@ -7,6 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/scenario"
 )
@@ -14,7 +15,7 @@ import (
 // clusterKeys lists the keys and tables that describe a cluster rather than what happens to it.
 var clusterKeys = []string{
 	"num_nodes", "protocol", "raft", "regions", "network", "storage", "clock", "server", "groups",
-	"store", "guest", "workload.timeout", "workload.retry",
+	"store", "guest", "workload.timeout", "workload.retry", "workload.retry_max",
 }
 
 func isClusterKey(key string) bool {
@@ -27,6 +28,8 @@ func isClusterKey(key string) bool {
 // They cover the servers, settings, disks, network, and client timeouts. Keys that s does not set
 // keep the plan's values.
 func ClusterOf(s scenario.Resolved) (set []string) {
+	s.Scenario = s.Copy()
+	world.RemovePools(&s.Cluster)
 	var tables []string
 	changed := s.Changed()
 	for _, one := range s.Settings() {

@@ -38,6 +38,16 @@ func TestClusterOf(t *testing.T) {
 	}
 }
 
+func TestClusterOfKeepsBackoffAndRegionsOfPools(t *testing.T) {
+	cluster := find(t, "../../../../testdata/figures/remote-pool.toml", []string{"workload.retry=1s", "workload.retry_max=2s"})
+	got := find(t, "default", ClusterOf(cluster)).Parts()
+	for _, want := range []string{`regions.c3 = "eu"`, `regions.c4 = "eu"`, `workload.retry_max = "2s"`} {
+		if !slices.Contains(got, want) {
+			t.Errorf("%q lacks %s", got, want)
+		}
+	}
+}
+
 // TestResize checks that the step after an omitted one inherits its trigger.
 func TestResize(t *testing.T) {
 	plan := find(t, "default", []string{`fault=[
