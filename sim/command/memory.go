@@ -27,8 +27,8 @@ func (sh *shell) warnOfPreload(s *scenario.Scenario) {
 		perKey := bytesPerKey + copiesPerValue*uint64(shortest+longest)/2
 		needed := uint64(client.KeyCount(l.Config)) * perKey
 		if limit := sysinfo.MemoryLimit(); needed > limit {
-			sh.warnOnce(fmt.Sprintf("the preload %q may not fit in memory: a run needs about %d "+
-				"MB, and can count on %d MB; use fewer keys, or a smaller value_size",
+			sh.warnOnce(fmt.Sprintf("the preload %q may not fit in memory: a run can need %d "+
+				"MB, but only %d MB are safe to use; use fewer keys, or a smaller value_size",
 				l.Name, needed>>20, limit>>20))
 		}
 	}
