@@ -15,6 +15,8 @@ type pacer struct {
 	pick   chance
 	tick   int
 	timing [mostServers + 1]timing
+
+	crashesAbsent bool // servers miss a change because they are down, so their terms do not rise
 }
 
 const (
@@ -47,6 +49,17 @@ func newPacer(c *cluster, pick chance) *pacer {
 		t := &p.timing[id]
 		t.minimum = 20 << pick("minimum timeout", 3)
 		t.spread = t.minimum / (1 + 3*pick("narrow range", 2))
+	}
+	return p
+}
+
+// newEvenPacer returns a pacer under which rivals tend to start the same terms, in the same order.
+// All servers have one range of timeouts, which is five round trips wide but only 7% of a timeout.
+func newEvenPacer(c *cluster, pick chance) *pacer {
+	const spread = 10
+	p := &pacer{cluster: c, pick: pick, crashesAbsent: true}
+	for id := range p.timing {
+		p.timing[id] = timing{minimum: longestTimeout - spread, spread: spread}
 	}
 	return p
 }

@@ -14,7 +14,9 @@ func TestElectionsWithAStaleServer(t *testing.T) {
 	if len(files) == 0 {
 		t.Fatal("testdata/liveness has no scenarios")
 	}
-	for _, name := range []string{"unknown-successor", "term-race", "stale-learner", "lease-after-restart"} {
+	for _, name := range []string{
+		"unknown-successor", "term-race", "even-terms", "stale-learner", "lease-after-restart",
+	} {
 		files = append(files, "../../../testdata/zoo/hunts/"+name+".toml")
 	}
 	var l Lab
