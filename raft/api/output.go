@@ -134,6 +134,13 @@ type Output struct {
 
 	// Proposed is the log entry of a proposal or a configuration change. Refusal is the reason why
 	// a request was refused, or 0.
+	//
+	// If the voters change, Proposed is only the joint configuration. A change is complete once the
+	// node has the wanted configuration and Node.IsChanging is false. The caller must keep removed
+	// servers running until then, and stop them afterward, because they are usually never told.
+	//
+	// Both fields are zero for a change to the configuration that is already in effect. Answer that
+	// request after a Read has succeeded, because the leader may have been deposed.
 	Proposed LogState
 	Refusal  Refusal
 
