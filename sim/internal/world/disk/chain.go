@@ -88,10 +88,17 @@ func (c *chain) truncate(count int) {
 
 // abandon drops all writes except the first count, as recovery does. Unlike truncate, it leaves
 // their bytes on the disk, in c.leftover.
+//
+// It erases only the first of them, which links the others to the chain. That write is unreadable
+// now, but a later fault could undo its damage. Its old term and vote would then count as the
+// newest.
 func (c *chain) abandon(count int) {
 	var left [][]byte
 	for i := count; i < len(c.writes); i++ {
 		left = append(left, c.writeBytes(i))
+	}
+	if len(left) > 0 {
+		clear(left[0])
 	}
 	c.leftover = append(left, c.leftover...)
 	c.truncate(count)

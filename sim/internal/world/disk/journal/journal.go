@@ -45,7 +45,8 @@ var ErrNoBoundary = errors.New(frozen.NoBoundary)
 // journal, the parameter external is the last index of that snapshot.
 //
 // Recover accepts arbitrary bytes, and stops at the first damaged record. The only possible error
-// is [ErrNoBoundary].
+// is [ErrNoBoundary]. The caller must erase the record after the last one kept, or a later recovery
+// might be able to read it.
 func Recover(
 	boundaries [2][]byte, external raft.Index, chain func(first uint64) []byte,
 ) (Recovery, error) {
