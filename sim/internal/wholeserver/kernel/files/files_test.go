@@ -224,6 +224,27 @@ func TestShortAppend(t *testing.T) {
 	}
 }
 
+func TestAppendLeavesOldSizeNewSizeOrWholePages(t *testing.T) {
+	const newSize = 2*PageSize + 1500
+	for _, fate := range []Fate{Torn, Reordered} {
+		for _, c := range []struct{ oldSize, offset int }{{0, 0}, {700, 700}, {700, 0}, {700, 2000}} {
+			var sizes []int
+			for _, state := range outcomes(fate, func(f *fixture) {
+				file := f.write("f", strings.Repeat("a", c.oldSize))
+				f.SyncAll()
+				f.Write(file, []byte(strings.Repeat("b", newSize-c.offset)), int64(c.offset))
+			}) {
+				sizes = append(sizes, len(state)-len("/f="))
+			}
+			slices.Sort(sizes)
+			want := []int{c.oldSize, PageSize, 2 * PageSize, newSize}
+			if got := slices.Compact(sizes); !slices.Equal(got, want) {
+				t.Errorf("fate %d, %+v: the file can have the sizes %v, want %v", fate, c, got, want)
+			}
+		}
+	}
+}
+
 // TestNamesSurviveAnyPowerLoss checks that the names form a tree after a power loss, and that a sync
 // of each directory saves them all.
 func TestNamesSurviveAnyPowerLoss(t *testing.T) {

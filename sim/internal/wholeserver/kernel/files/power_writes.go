@@ -147,6 +147,9 @@ func (n *Node) tear(index int, random func(n int) int) (how string) {
 			end += int64(part)
 		}
 	}
+	if !grows && !rest[0].keepsSize && end > n.durable.size { // Linux extends a file page by page
+		end = max(n.durable.size, end-end%PageSize)
+	}
 	if kept := rest[0].within(0, end); len(kept.data) > 0 {
 		n.save(&kept)
 		how = fmt.Sprintf(", except the first %d bytes of one", len(kept.data))
@@ -182,24 +185,28 @@ func (n *Node) reorder(random func(n int) int) (whole int, how string) {
 	const odds = 4 // one in this many writes to a sector is the first that it loses
 	size, hasOwnSize := n.someSize(random), random(2) == 0
 	stopped := map[int64]bool{}
+	needed := n.durable.size // covers the saved sectors, and ends with a page or a write
 	for _, w := range n.unsynced {
 		isWhole := !w.isPartial && (!hasOwnSize || w.keepsSize || w.end() <= size)
 		for _, part := range w.split(SectorSize) {
 			sector := part.offset / SectorSize
 			if stopped[sector] = stopped[sector] || random(odds) == 0; stopped[sector] {
 				isWhole = false
-			} else {
-				n.save(&part)
+				continue
+			}
+			n.save(&part)
+			if !w.keepsSize && part.end() > needed {
+				needed = min(pageEnd(part.end()), w.end())
 			}
 		}
 		if isWhole && len(w.data) > 0 {
 			whole++
 		}
 	}
-	if hasOwnSize {
-		how = n.setDurableSize(size)
+	if !hasOwnSize {
+		size = needed
 	}
-	return whole, ", in whole or in part" + how
+	return whole, ", in whole or in part" + n.setDurableSize(size)
 }
 
 // someSize returns a size that the journal can have recorded during the unsynced writes. It is
