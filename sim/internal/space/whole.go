@@ -29,7 +29,8 @@ func (s *sampler) wholeServers() {
 	running := startup + 3*s.unit // when the cluster is probably up
 	// A majority is certain to be one only if every server has joined.
 	losesMinority := s.oneIn(5) && s.Servers > 2 && !s.needsAll()
-	needsJoins := startup > 0 && (losesMinority || len(s.Whole.Calls) > 0)
+	hasFounder := startup > 0 || len(s.Whole.FirstArgs) > 0
+	needsJoins := hasFounder && (losesMinority || len(s.Whole.Calls) > 0)
 	if s.Whole.JoinOnce || s.Whole.SpareStartup || needsJoins {
 		running += 2 * s.unit // with JoinOnce, every server must have run for three timeouts
 		s.sparedUntil = running

@@ -26,6 +26,29 @@ func TestSparingStartupKeepsCrashesInStalls(t *testing.T) {
 	}
 }
 
+// TestServersJoinBeforeOneIsAbandoned checks that first_args acts like spare_startup in the samples
+// that heal only a majority.
+func TestServersJoinBeforeOneIsAbandoned(t *testing.T) {
+	sample := func(seed uint64, w claims.Server) string {
+		limits := Limits{Allows: func(string) bool { return true }, Whole: &w, ElectionTimeout: vtime.Second}
+		return fmt.Sprint(Sample(Seeded(seed), limits))
+	}
+	count := 0
+	for seed := range uint64(200) {
+		got := sample(seed, claims.Server{FirstArgs: []string{"-bootstrap"}})
+		if !strings.Contains(got, "heal") {
+			continue
+		}
+		count++
+		if want := sample(seed, claims.Server{SpareStartup: true}); got != want {
+			t.Fatalf("seed %d: got %s, want %s", seed, got, want)
+		}
+	}
+	if count < 10 {
+		t.Errorf("only %d samples abandon a server", count)
+	}
+}
+
 func TestDensePatternsNeedTheirClaims(t *testing.T) {
 	for _, hasClaims := range []bool{false, true} {
 		w := claims.Server{Puts: true}
