@@ -29,10 +29,11 @@ func (r *Report) Run(o campaign.Options) error {
 			if brief && result.Status != lab.Pass { // Report.Rerun compares complete results
 				failed.Store(true)
 				sim.Unread = lab.Unread{}
+				// If the two runs differ, keep the first, so that Rerun reports the difference.
 				again := subject.run(sim, seed)
-				result.Hash, result.Patterns = again.Hash, again.Patterns
-				result.Marks, result.Hints = again.Marks, again.Hints
-				result.Numbers, result.Unavailable = again.Numbers, again.Unavailable
+				if again.Status == result.Status && again.Records == result.Records {
+					result = again
+				}
 			}
 			if r.Out == nil && result.Status == lab.Pass {
 				return unnamedLineOf(&result)
