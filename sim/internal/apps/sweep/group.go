@@ -218,7 +218,7 @@ func (r *Report) Rerun() {
 				r.OnRerun(p.subject, seed)
 			}
 			sim := timelimit.Lab{Record: true, Controls: &g.Shortest.controls}
-			again := p.subject.asStored().run(&sim, seed)
+			again := p.subject.run(&sim, seed)
 			g.Rerun = &again
 			g.leaksState = false
 			if g.Differs() && !r.Merged { // merged runs may come from other machines

@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -60,6 +59,8 @@ type Subject struct {
 	Known []string `json:"known_failures,omitempty"`
 	// true if every seed runs valid_state, because the file is a case of that check; else omitted
 	Inspects bool `json:"valid_state,omitempty"`
+	// true if the user has set the duration, which the text does not show; else omitted
+	SetsDuration bool `json:"sets_duration,omitempty"`
 
 	Scenario *scenario.Scenario `json:"-"`
 }
@@ -72,7 +73,7 @@ func NewSubject(s *scenario.Scenario, argument string, set []string) Subject {
 		Name: s.Name, Hash: campaign.HashOf(text), Argument: argument,
 		Set: append([]string{}, set...), Off: append([]string{}, s.ChecksOff...),
 		Sometimes: append([]string{}, coverage.Names(s.Expect.Sometimes)...), Text: text,
-		Scenario: s,
+		SetsDuration: s.Has("duration"), Scenario: s,
 	}
 	subject.NeedsResponses, subject.Enabled = claimsOf(s)
 	subject.Known = claims.KnownFailuresOf(s.Cluster.Server.Protocol)
@@ -92,17 +93,6 @@ func (p *Plan) Parse() error {
 	return p.Check()
 }
 
-// asStored returns s as a merged report has it. One hint depends on whether the user has set the
-// duration, which the stored text does not show.
-func (s *Subject) asStored() *Subject {
-	stored := *s
-	if s.Scenario.Has("duration") {
-		read, _ := scenario.Parse(s.Name+".toml", []byte(s.Text))
-		stored.Scenario = cmp.Or(read, s.Scenario)
-	}
-	return &stored
-}
-
 // parse sets s.Scenario from s.Text. If the text comes from another version and cannot be parsed,
 // parse builds a stub scenario with only the fields that a report needs.
 func (s *Subject) parse(version int) (err error) {
@@ -110,6 +100,9 @@ func (s *Subject) parse(version int) (err error) {
 		return fmt.Errorf("the text of scenario %s does not match its hash", s.Name)
 	}
 	s.Scenario, err = scenario.Parse(s.Name+".toml", []byte(s.Text))
+	if err == nil && s.SetsDuration {
+		s.Scenario, err = campaign.WithDurationSet(s.Scenario)
+	}
 	switch {
 	case err == nil && s.Scenario.Name != s.Name:
 		return fmt.Errorf("scenario %s is named %s in its recorded TOML",

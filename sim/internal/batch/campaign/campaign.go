@@ -194,5 +194,13 @@ func TextOf(s *scenario.Scenario) string {
 	return string(seedless.TOML())
 }
 
+// WithDurationSet returns a stored scenario as if the user had set its duration, on which a remark
+// depends.
+func WithDurationSet(s *scenario.Scenario) (*scenario.Scenario, error) {
+	set := []scenario.Assignment{{Key: "duration", Value: s.Cluster.Duration.String(), Origin: "-set"}}
+	r, err := scenario.Read(scenario.Input{Name: s.Name + ".toml", Data: s.TOML(), Set: set})
+	return r.Scenario, err
+}
+
 // HashOf returns the hash of text in the form used in results files.
 func HashOf(text string) string { return fmt.Sprintf("%016x", uint64(record.Digest(text))) }

@@ -106,8 +106,8 @@ func Load(axes []Axis, cells []Cell, load func(set []scenario.Assignment) (*scen
 		if err != nil {
 			c.Invalid = err.Error()
 		} else {
-			c.Scenario = withoutCoverage(s)
-			c.Text = campaign.TextOf(c.Scenario)
+			c.Scenario, c.Ignored = withoutCoverage(s)
+			c.Text, c.SetsDuration = campaign.TextOf(c.Scenario), s.Has("duration")
 		}
 		for k := range axes {
 			key := [2]int{k, valueIndex(axes, i, k)}
@@ -133,12 +133,21 @@ func Load(axes []Axis, cells []Cell, load func(set []scenario.Assignment) (*scen
 	return nil
 }
 
-// withoutCoverage returns a copy of s without its coverage expectations. Those measure how thorough
-// a run is, whereas a study measures how well the cluster behaves.
-func withoutCoverage(s *scenario.Scenario) *scenario.Scenario {
+// withoutCoverage returns a copy of s without its coverage expectations, and their keys. Those
+// measure how thorough a run is, whereas a study measures how well the cluster behaves.
+func withoutCoverage(s *scenario.Scenario) (_ *scenario.Scenario, removed []string) {
 	s = s.Copy()
-	s.Expect.AtLeast, s.Expect.Sometimes, s.Expect.MinLeaders = nil, nil, 0
-	return s
+	e := &s.Expect
+	if len(e.AtLeast) > 0 {
+		e.AtLeast, removed = nil, append(removed, "expect.at_least")
+	}
+	if e.MinLeaders > 0 {
+		e.MinLeaders, removed = 0, append(removed, "expect.min_leaders")
+	}
+	if len(e.Sometimes) > 0 {
+		e.Sometimes, removed = nil, append(removed, "expect.sometimes")
+	}
+	return s, removed
 }
 
 // valueIndex returns the index of a cell's value on an axis.
