@@ -116,7 +116,8 @@ var definitions = sync.OnceValue(func() []scenario.Definition {
 
 // topics returns the names of all help pages, including those of commands.
 func topics() []string {
-	names := append(namesOf(commands()), "topics", "when", "description")
+	names := append(namesOf(commands()), "topics", "when", "description",
+		"remark", "hint", "hints", "caveat", "caveats")
 	for _, t := range helpTopics() {
 		names = append(names, t.name)
 	}
@@ -134,6 +135,8 @@ func pageOn(name string) (page string, known bool) {
 		name = "marks"
 	case "description":
 		name = "servers"
+	case "remark", "hint", "hints", "caveat", "caveats":
+		name = "remarks"
 	}
 	if c, isCommand := commandNamed(name); isCommand && helpPages[name] != "" {
 		return c.helpPage(), true

@@ -7,6 +7,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/formats"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/wholeserver/goserver"
 	"raftkv/sim/scenario"
 )
@@ -26,6 +27,8 @@ func helpTopics() []helpTopic {
 			func() string { return serversPage + goserver.Reference() }},
 		{"checks", "the properties that every run is checked against", check.Reference},
 		{"marks", `coverage points, and the "when" key of a fault`, coverage.Reference},
+		{"remarks", "the hints that say what a passing run has not tested",
+			func() string { return remarksPage + lab.RemarkReference() }},
 		{"against", "finding performance regressions with sim study -against",
 			fixed(helpPages["against"])},
 		{"formats", "the fields of traces, results, and other JSON output", formats.Reference},
@@ -78,6 +81,16 @@ Use the file as the protocol of a scenario:
 A description needs package, and either put and get, client, or workload. Its paths are relative to
 the file. The manual has a guide in testing/servers.md, and explains placeholders and requests in
 reference/servers.md. It is in sim/docs in the repository, or in manual/ in a release archive.
+`
+
+const remarksPage = `A remark says what a run has not tested, or why one of its figures may mislead.
+It changes no exit code. A verdict prints it as a hint, and JSON has it in the field caveats.
+
+A summary shows a remark if at least the share of the runs below has it. A sweep or a Go test labels
+it with its kind, a study warns that "the test was incomplete", and sim study -against labels it
+"untested". The manual has the exact rules in reference/runs.md, and the other caveats of whole
+servers in reference/servers.md.
+
 `
 
 const exitCodesPage = `Sim exits with one of these codes:
