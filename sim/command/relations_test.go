@@ -1,0 +1,279 @@
+package command
+
+import (
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
+)
+
+var relationCases = flag.Int("relations", deeptest.Of(50, 300), "the number of cases of TestCommandsAgree")
+
+// TestCommandsAgree checks that every command reports a random run in the same way.
+func TestCommandsAgree(t *testing.T) {
+	checks := flag.Lookup("rapid.checks").Value
+	defer checks.Set(checks.String())
+	checks.Set(strconv.Itoa(*relationCases))
+	t.Chdir(t.TempDir())
+	rapid.Check(t, func(t *rapid.T) {
+		p := newProbe(t, drawRun(t))
+		p.checkExplain()
+		p.checkSweep()
+		p.checkShards()
+		p.checkStudy()
+		p.checkBackground()
+		if rapid.IntRange(0, 3).Draw(t, "slow relations") == 2 {
+			p.checkSaved()
+			p.checkShrink()
+		}
+	})
+}
+
+type jsonObject = map[string]any
+
+// A probe runs commands on one drawn run, in the current directory.
+type probe struct {
+	*rapid.T
+	drawnRun
+	scenario *scenario.Scenario
+	args     string     // the file and its overrides
+	run      jsonObject // the result that every command must report
+	code     int        // its exit code
+}
+
+func newProbe(t *rapid.T, d drawnRun) *probe {
+	p := &probe{T: t, drawnRun: d, args: "s.toml"}
+	old, err := os.ReadDir(".")
+	p.must(err)
+	for _, entry := range old {
+		p.must(os.RemoveAll(entry.Name()))
+	}
+	p.write("s.toml", d.text)
+	for _, set := range d.set {
+		p.args += " -set " + text.ShellQuote(set)
+	}
+	p.scenario, err = d.read()
+	p.must(err)
+	p.run, p.code = p.object("replay %s -seed %d", p.args, p.seed) // unlike run, it saves nothing
+	return p
+}
+
+// figures lists the fields that do not depend on how a file is written. Remarks do: a saved run
+// spells out every key, and lists the faults of its nemesis.
+var figures = []string{"status", "trace_hash", "numbers", "ops", "outage_ns", "unmet", "checks"}
+
+func (p *probe) checkSaved() {
+	run, code := p.object("run %s -seed %d -out saved", p.args, p.seed)
+	p.agree("run", p.run, run)
+	p.equal("the exit code of run", code, p.code)
+	replayed, code := p.object("replay saved")
+	p.agree("the saved run", p.run, replayed, figures...)
+	p.equal("the exit code of the saved run", code, p.code)
+}
+
+func (p *probe) checkExplain() {
+	explained, _ := p.sim("explain %s -seed %d", p.args, p.seed)
+	p.write("explained.toml", explained)
+	run, _ := p.object("replay explained.toml")
+	p.agree("explain", p.run, run, figures...)
+}
+
+func (p *probe) checkSweep() {
+	sweep := fmt.Sprintf("sweep %s -seeds %d -keep 0 %s", p.args, p.seed,
+		rapid.SampledFrom([]string{"", "-q"}).Draw(p.T, "flag"))
+	brief, code := p.sim("%s", sweep)
+	full, _ := p.sim("%s -jsonl sweep.jsonl", sweep)
+	p.equal("the text of a sweep without -jsonl", brief, full)
+	if len(p.scenario.Expect.Sometimes) == 0 { // only a sweep applies that key
+		p.equal("the exit code of a sweep", code, p.code)
+	}
+	line := p.firstRun("sweep.jsonl")
+	p.agree("sweep", p.run, line, "status", "trace_hash", "events", "messages", "sim_ns", "unmet", "caveats")
+	p.checkFigures("sweep", line["numbers"])
+	p.checkSummary(brief)
+
+	header, _, _ := strings.Cut(p.contents("sweep.jsonl"), "\n")
+	p.write("resumed.jsonl", header+"\n")
+	p.sim("sweep -resume resumed.jsonl -keep 0")
+	resumed := p.firstRun("resumed.jsonl")
+	p.agree("-resume", line, resumed, "status", "trace_hash", "numbers")
+	p.equal("the remarks after -resume", caveatField(resumed, "kind"), caveatField(line, "kind"))
+}
+
+func (p *probe) checkShards() {
+	sweep := fmt.Sprintf("sweep %s -seeds %d-%d -keep 0", p.args, p.seed, p.seed+1)
+	p.sim("%s -shard 1/2 -jsonl 1.jsonl -json", sweep)
+	p.sim("%s -shard 2/2 -jsonl 2.jsonl -json", sweep)
+	whole, want := p.object("%s -j 2", sweep)
+	merged, code := p.object("merge 2.jsonl 1.jsonl -keep 0")
+	p.agree("merged shards", whole, merged)
+	p.equal("the exit code of merge", code, want)
+}
+
+func (p *probe) checkStudy() {
+	report, code := p.sim("study %s -seeds %d -resume study.jsonl", p.args, p.seed)
+	merged, _ := p.sim("merge study.jsonl")
+	p.equal("the text of a merged study", merged, report)
+	line := p.firstRun("study.jsonl")
+	p.agree("study", p.run, line, "trace_hash", "caveats")
+	p.checkFigures("study", line["measures"])
+	p.checkSummary(report)
+	if p.run["status"] == "violation" && !printedCommand.MatchString(report) {
+		p.Fatalf("no command reproduces the violation:\n%s", report)
+	}
+	switch e := &p.scenario.Expect; {
+	case e.MinLeaders > 0: // a study ignores these keys, and must say so
+		p.mentions(report, "expect.min_leaders")
+	case len(e.AtLeast) > 0:
+		p.mentions(report, "expect.at_least")
+	default:
+		p.agree("study", p.run, line, "status")
+		p.equal("whether a study rejects the setting", code == exitViolation, p.code != exitPass)
+	}
+}
+
+// checkBackground checks that the key background changes no trace, and hides no failure.
+func (p *probe) checkBackground() {
+	if !strings.Contains(p.args, "background=true") {
+		return
+	}
+	all, _ := p.object("replay %s -seed %d -set workload.pool[0].background=false", p.args, p.seed)
+	p.agree("a measured pool", p.run, all, "trace_hash", "ops")
+	if p.run["outage_ns"].(float64) < all["outage_ns"].(float64) {
+		p.Fatalf("a background pool shortens the outage from %v to %v", all["outage_ns"], p.run["outage_ns"])
+	}
+	e, measured := &p.scenario.Expect, p.run["numbers"].(jsonObject)["pools"].([]any)[0].(jsonObject)
+	isUnserved := measured["name"] == "" && measured["due"] != 0.0 && measured["answers"] == 0.0
+	if isUnserved && e.MinAnsweredRatio > 0 && e.Result != "fail" && p.code == exitPass {
+		p.Fatalf("the run passes, although no measured request has completed")
+	}
+}
+
+func (p *probe) checkShrink() {
+	violation, _ := p.run["violation"].(jsonObject)
+	if p.run["status"] != "violation" || violation["check"] == "finished" { // which cannot be shrunk
+		return
+	}
+	small, _ := p.sim("shrink %s -seed %d -q -events 5000", p.args, p.seed)
+	p.write("small.toml", small)
+	run, _ := p.object("replay small.toml")
+	p.equal("the check of the shrunk case", run["checks"].(jsonObject)[violation["check"].(string)], "violated")
+}
+
+// checkFigures compares the figures in a line of a sweep or a study, which may omit zeros.
+func (p *probe) checkFigures(command string, got any) {
+	want := maps.Clone(p.run["numbers"].(jsonObject))
+	want["outage_ns"] = p.run["outage_ns"]
+	for _, field := range []string{"p50_ns", "p99_ns", "longest_ns", "outage_ns"} {
+		p.equal(command+": "+field, cmp.Or[any](got.(jsonObject)[field], 0.0), want[field])
+	}
+}
+
+var printedCommand = regexp.MustCompile(
+	`(?m)^  (reproduce|shrink|inspect) .*? (?:-scenario|shrink|replay) (.*?)(?: -event \d+)?$`)
+
+// checkSummary checks that the text of a sweep or a study has every hint of a passing run, and that
+// its commands name the same run.
+func (p *probe) checkSummary(summary string) {
+	remarks := caveatField(p.run, "text")
+	if p.code == exitPass && p.run["violation"] == nil {
+		p.equal("the number of remarks", len(remarks), len(p.run["hints"].([]any)))
+	}
+	for _, remark := range remarks {
+		p.mentions(summary, remark)
+	}
+	var named []string
+	for _, m := range printedCommand.FindAllStringSubmatch(summary, -1) {
+		named = append(named, m[2])
+	}
+	for _, args := range slices.Compact(named) {
+		run, _ := p.object("replay %s", args)
+		p.agree(args, p.run, run)
+	}
+}
+
+func caveatField(run jsonObject, field string) (all []string) {
+	caveats, _ := run["caveats"].([]any)
+	for _, c := range caveats {
+		all = append(all, c.(jsonObject)[field].(string))
+	}
+	return all
+}
+
+// sim runs a command line, which must have a verdict.
+func (p *probe) sim(format string, a ...any) (stdout string, code int) {
+	var out, errs strings.Builder
+	line := strings.TrimSpace(fmt.Sprintf(format, a...))
+	words, _ := text.ShellSplit(line)
+	code = sim(&shell{stdout: &out, stderr: &errs}, words)
+	if code != exitPass && code != exitViolation && code != exitUndecided {
+		p.Fatalf("sim %s: exit code %d\n%s%s", line, code, &out, &errs)
+	}
+	return out.String(), code
+}
+
+// object is like sim with -json. It omits the wall time.
+func (p *probe) object(format string, a ...any) (o jsonObject, code int) {
+	out, code := p.sim(format+" -json", a...)
+	p.must(json.Unmarshal([]byte(out), &o))
+	delete(o, "wall_ns")
+	return o, code
+}
+
+// firstRun returns the line after the header of a results file.
+func (p *probe) firstRun(file string) (o jsonObject) {
+	p.must(json.Unmarshal([]byte(strings.Split(p.contents(file), "\n")[1]), &o))
+	return o
+}
+
+// agree compares the given fields, or else all of them.
+func (p *probe) agree(what string, want, got jsonObject, fields ...string) {
+	if fields == nil {
+		fields = slices.Concat(slices.Sorted(maps.Keys(want)), slices.Sorted(maps.Keys(got)))
+	}
+	for _, field := range fields {
+		p.equal(what+": "+field, got[field], want[field])
+	}
+}
+
+func (p *probe) equal(what string, got, want any) {
+	if !reflect.DeepEqual(got, want) {
+		p.Fatalf("%s is\n%v\nwant\n%v", what, got, want)
+	}
+}
+
+// mentions checks that output has a phrase, however it is wrapped.
+func (p *probe) mentions(output, phrase string) {
+	squeeze := func(s string) string { return strings.Join(strings.Fields(s), "") }
+	if !strings.Contains(squeeze(output), squeeze(phrase)) {
+		p.Fatalf("the output lacks %q:\n%s", phrase, output)
+	}
+}
+
+func (p *probe) contents(file string) string {
+	data, err := os.ReadFile(file)
+	p.must(err)
+	return string(data)
+}
+
+func (p *probe) write(file, contents string) { p.must(os.WriteFile(file, []byte(contents), 0o644)) }
+
+func (p *probe) must(err error) {
+	if err != nil {
+		p.Fatal(err)
+	}
+}
