@@ -8,6 +8,14 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 )
 
+// applyOverrides applies set to a document, and warns if that changes the meaning of a client's
+// name.
+func applyOverrides(r *toml.Reader, root *toml.Node, set []Assignment) {
+	before := clientLoads(root)
+	r.Assign(root, set)
+	warnOfRenumbering(r, root, before)
+}
+
 // clientLoads describes the load of each client in a document, starting with c1. It returns nil if
 // the document has no pools, or too many clients.
 func clientLoads(root *toml.Node) []string {

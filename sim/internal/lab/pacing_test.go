@@ -79,7 +79,8 @@ func TestBackoffDoublesUpToItsLimit(t *testing.T) {
 			for number, times := range byClient {
 				delay := times[n+1].Sub(times[n]) - test.attempt
 				if delay < longest/2 || delay > longest {
-					t.Fatalf("%s: delay %d of c%d is %v, want %v to %v", test.set, n+1, number, delay, longest/2, longest)
+					t.Fatalf("%s: delay %d of c%d is %v, want %v to %v",
+						test.set, n+1, number, delay, longest/2, longest)
 				}
 				sum += inSeconds(delay)
 			}
@@ -129,11 +130,11 @@ func TestRegionOfPool(t *testing.T) {
 }
 
 func TestRegionOfPoolEqualsListedClients(t *testing.T) {
-	const plain = `workload.pool=[{name="europe", num_clients=2}]`
+	listed := []string{`workload.pool=[{name="europe", num_clients=2}]`, "regions.c3=eu", "regions.c4=eu"}
 	for _, set := range []string{"workload.route=nearest", "raft.follow_clients=true", "regions.c4=us"} {
 		common := []string{"regions.n3=eu", "workload.retry=1ms", set}
 		got := runFigure(t, "remote-pool.toml", common...)
-		want := runFigure(t, "remote-pool.toml", append([]string{plain, "regions.c3=eu", "regions.c4=eu"}, common...)...)
+		want := runFigure(t, "remote-pool.toml", slices.Concat(listed, common)...)
 		if got.Hash != want.Hash || !slices.Equal(got.regions, want.regions) {
 			t.Errorf("%s: %v with %v, want %v with %v", set, got.Hash, got.regions, want.Hash, want.regions)
 		}

@@ -39,7 +39,8 @@ func TestClusterOf(t *testing.T) {
 }
 
 func TestClusterOfKeepsBackoffAndRegionsOfPools(t *testing.T) {
-	cluster := find(t, "../../../../testdata/figures/remote-pool.toml", []string{"workload.retry=1s", "workload.retry_max=2s"})
+	cluster := find(t, "../../../../testdata/figures/remote-pool.toml",
+		[]string{"workload.retry=1s", "workload.retry_max=2s"})
 	got := find(t, "default", ClusterOf(cluster)).Parts()
 	for _, want := range []string{`regions.c3 = "eu"`, `regions.c4 = "eu"`, `workload.retry_max = "2s"`} {
 		if !slices.Contains(got, want) {
