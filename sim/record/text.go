@@ -40,12 +40,17 @@ func Digest(command string) uint64 {
 			h ^= h >> 32 // mix the high bytes of the word into the low bits
 		}
 	}
-	for ; len(command) >= len(padding); command = command[len(padding):] {
-		if block := command[:len(padding)]; block == padding {
-			h = h*paddingFactor + paddingTerms[h%64]
-		} else {
-			h = addBytes(h, block)
+	for len(command) >= shortBlock {
+		size := shortBlock
+		switch {
+		case strings.HasPrefix(command, longPadding.dots):
+			h, size = longPadding.addTo(h), longBlock
+		case strings.HasPrefix(command, shortPadding.dots):
+			h = shortPadding.addTo(h)
+		default:
+			h = addBytes(h, command[:size])
 		}
+		command = command[size:]
 	}
 	return addBytes(h, command)
 }
@@ -60,20 +65,29 @@ func addBytes(h uint64, s string) uint64 {
 	return h
 }
 
-// padding is a block of the dots that make up most of a long generated value.
-const padding = "................................................................"
-
-// XOR with a dot changes only the low six bits of a hash, and in a product no higher bit affects
-// those. Therefore addBytes(h, padding) == h*paddingFactor + paddingTerms[h%64] for every h.
-var paddingFactor, paddingTerms = paddingCoefficients()
-
-func paddingCoefficients() (factor uint64, terms [64]uint64) {
-	factor = 1
-	for range len(padding) {
-		factor *= fnvPrime
-	}
-	for h := range uint64(len(terms)) {
-		terms[h] = addBytes(h, padding) - h*factor
-	}
-	return factor, terms
+// A padding is a block of the dots that make up most of a long generated value. XOR with a dot
+// changes only the low six bits of a hash, and in a product no higher bit affects those. The effect
+// of the whole block is therefore a factor, and a term that depends only on those bits.
+type padding struct {
+	dots   string
+	factor uint64
+	terms  [64]uint64
 }
+
+const shortBlock, longBlock = 64, 1024
+
+var shortPadding, longPadding = newPadding(shortBlock), newPadding(longBlock)
+
+func newPadding(size int) *padding {
+	p := &padding{dots: strings.Repeat(".", size), factor: 1}
+	for range size {
+		p.factor *= fnvPrime
+	}
+	for h := range uint64(len(p.terms)) {
+		p.terms[h] = addBytes(h, p.dots) - h*p.factor
+	}
+	return p
+}
+
+// addTo returns addBytes(h, p.dots) in constant time.
+func (p *padding) addTo(h uint64) uint64 { return h*p.factor + p.terms[h%64] }

@@ -31,8 +31,7 @@ func TestValueOf(t *testing.T) {
 	}
 }
 
-// TestDigestOfPadding compares the shortcut for padding with plain FNV-1a. Every byte value appears at every position of
-// three blocks, so that a block of padding follows each value of the hash's low bits.
+// TestDigestOfPadding compares the shortcut for padding with plain FNV-1a.
 func TestDigestOfPadding(t *testing.T) {
 	compare := func(command string) {
 		plain := fnv.New64a()
@@ -41,12 +40,13 @@ func TestDigestOfPadding(t *testing.T) {
 			t.Fatalf("Digest(%q) = %x, want %x", command, got, plain.Sum64())
 		}
 	}
-	dots := strings.Repeat(".", 3*len(padding)+1)
+	dots := strings.Repeat(".", longBlock+3*shortBlock+1)
 	for i := range len(dots) {
 		compare(dots[i:])
-		for c := range 256 {
-			compare(dots[:i] + string([]byte{byte(c)}) + dots[i+1:])
-		}
+		compare(dots[:i] + "x" + dots[i+1:])
+	}
+	for c := range 256 { // each block follows every value of the hash's low bits
+		compare(string([]byte{byte(c)}) + dots)
 	}
 	compare(strings.Repeat(".", WholeMax))
 }

@@ -98,7 +98,7 @@ func (h Hash) addWord(w uint64) Hash {
 // unambiguous.
 func (h Hash) addString(s string) Hash {
 	h = h.addWord(uint64(len(s)))
-	for ; len(s) >= 8; s = s[8:] {
+	for ; len(s) > 8; s = s[8:] {
 		h = h.addWord(binary.LittleEndian.Uint64([]byte(s[:8])))
 	}
 	if s == "" {
