@@ -16,7 +16,10 @@ func BenchmarkPreload(b *testing.B) {
 	for _, keys := range []int{10_000, 100_000} {
 		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {
 			s, err := scenario.Parse("preload.toml", fmt.Appendf(nil, `network.latency = "200us"
-workload = {keys = {count = %d}, value_size = 1000, pool = [{name = "load", num_clients = 500, preload = true}]}`, keys))
+[workload]
+keys = {count = %d}
+value_size = 1000
+pool = [{name = "load", num_clients = 500, preload = true}]`, keys))
 			if err != nil {
 				b.Fatal(err)
 			}
