@@ -25,6 +25,9 @@ func (l *links) send(m *raft.Message) {
 	l.sentBytes += bytes
 	env := l.environment // loaded once: this is the hottest path
 	now := env.recorder.Now()
+	if m.Type == raft.InstallSnapshotResponse {
+		l.noteChunk(m)
+	}
 	fate, number := l.network.Send(m.From, m.To, now, bytes)
 	if len(env.config.Network.Exceptions) > 0 {
 		from, to := network.Party{Server: m.From}, network.Party{Server: m.To}

@@ -1,7 +1,6 @@
 package generator
 
 import (
-	"encoding/json"
 	"maps"
 	"math"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/space"
+	"raftkv/sim/internal/testutil/schemakeys"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -151,19 +151,15 @@ var bindings = map[string]func(*run) bool{
 // unconditional lists the other keys of these tables. Nothing can override them.
 const unconditional = "workload.timeout workload.retry workload.give_up workload.sequence_base workload.lanes_max " +
 	"workload.sessions workload.after_heal workload.preload workload.random_others " +
-	"nemesis.every nemesis.lasts nemesis.swarm"
+	"workload.retry_max nemesis.every nemesis.lasts nemesis.swarm"
 
 func TestSettingsBindRequestsAndFaults(t *testing.T) {
-	var root schema
-	if err := json.Unmarshal(scenario.JSONSchema(), &root); err != nil {
-		t.Fatal(err)
-	}
 	known := strings.Join(slices.Collect(maps.Keys(bindings)), " ") + " " + unconditional
-	for _, table := range []string{"workload", "nemesis"} {
-		for key := range root.Properties[table].Properties {
-			if !strings.Contains(known, table+"."+key) {
-				t.Errorf("add %s.%s to bindings or to unconditional", table, key)
-			}
+	for name := range schemakeys.All() {
+		table, _, _ := strings.Cut(name, ".")
+		isBound := (table == "workload" || table == "nemesis") && strings.Count(name, ".") == 1
+		if isBound && !strings.Contains(known, name) {
+			t.Errorf("add %s to bindings or to unconditional", name)
 		}
 	}
 	seeds, l := unusualSeeds(t), lab.Lab{Blind: true, Unread: lab.Unread{Hash: true, Marks: true}}
