@@ -157,7 +157,7 @@ func isOfHost(name, host string) bool {
 	return suffix[0] == '.' || numbered && suffix[0] >= 'a'
 }
 
-// several is the writer of a stream that has more than one.
+// several stands for the writer of a stream that several servers wrote.
 const several = "\x00"
 
 // minIDLength is the least number of digits in an ID, even a truncated one.
