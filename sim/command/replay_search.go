@@ -19,6 +19,7 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 	}
 	defer sh.during("looking for the saved failure")()
 	result := (&timelimit.Lab{Thorough: true, Controls: &sh.controls}).Run(s, *s.Seed, nil)
+	r.stuck = result.Stuck
 	if !replay.NeedsSearch(s, r.saved.Saved, &result) {
 		return 0
 	}
@@ -41,6 +42,7 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 		})
 	}
 	r.searched = replay.Search(s, r.saved.Saved, &result, budget)
+	r.stuck = r.searched.Stuck
 	if r.searched.Failing != nil {
 		sh.controls = r.searched.Controls
 	}

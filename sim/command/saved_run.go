@@ -37,7 +37,7 @@ func savedIn(path string, file scenario.Resolved) savedRun {
 // false if r matches the saved run. A mismatch proves nondeterminism only if this build saved the
 // run; otherwise, isNondeterministic runs s twice more and compares those two runs.
 func (saved *savedRun) isNondeterministic(sh *shell, s *scenario.Scenario, r *lab.Result) bool {
-	if saved.Hash == "" || saved.Overridden || saved.Hash == r.Hash.String() {
+	if saved.Hash == "" || saved.Overridden || saved.Hash == r.Hash.String() || r.Stuck != "" {
 		return false
 	}
 	if saved.sources != "" && saved.sources == sourcesOf(s) {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
@@ -31,6 +32,7 @@ type shell struct {
 	canPaint    bool // stderr is a terminal that supports a status line; see paint
 	isPainted   bool // the status line is not empty
 	quiet       bool // -q is set
+	ownsProcess bool // the process runs only this command, and then exits
 
 	// silence is nil unless long steps report themselves; see [shell.during].
 	silence *silence
@@ -219,3 +221,11 @@ func flattenErrors(err error) (all []error) {
 
 // isBrokenPipe reports whether err comes from writing to a pipe that its reader has closed.
 func isBrokenPipe(err error) bool { return errors.Is(err, syscall.EPIPE) }
+
+// watchCore makes a run inconclusive if it hangs in raft/ or kv/. The setting applies to the whole
+// process, so it is left alone if that has other work.
+func (sh *shell) watchCore() {
+	if sh.ownsProcess {
+		watchdog.WatchCore(func(message string) { sh.tell("sim: warning: %s", message) })
+	}
+}

@@ -19,11 +19,11 @@ func (r *Result) Diagnose(s *scenario.Scenario, width int) {
 }
 
 // LacksProgress reports whether the run's first violation is a lack of progress or, if there is no
-// violation, whether the run exceeded a limit on its events.
+// violation, whether the run exceeded a limit on its events while it was not answering requests.
 func (r *Result) LacksProgress() bool {
 	v := r.Violation
 	if v == nil {
-		return r.Ending.CutShort() && r.Ending != record.Broken
+		return r.Ending.CutShort() && r.Ending != record.Broken && r.eventsNeeded == 0
 	}
 	return check.LacksProgress(v)
 }

@@ -138,5 +138,25 @@ func TestEventLimitIsNotLackOfProgress(t *testing.T) {
 		t.Fatalf("got ending %v and violation %+v", r.Ending, r.Violation)
 	}
 	r.Diagnose(s, 0)
-	golden.Printf(t, "%s", r.Diagnosis)
+	if r.LacksProgress() || r.Diagnosis != "" {
+		t.Errorf("the run is diagnosed as stuck:\n%s", r.Diagnosis)
+	}
+	s.Cluster.MaxEvents = lab.EventsNeeded(&r)
+	if again := new(lab.Lab).Run(s, 1, nil); again.Status != lab.Pass {
+		t.Errorf("with the suggested limit of %d, the run is %s", s.Cluster.MaxEvents, again.Status)
+	}
+}
+
+func TestEventLimitKeepsDiagnosisOfStuckRun(t *testing.T) {
+	for name, text := range map[string]string{
+		"storm":  "protocol = 'primary-echo'",
+		"outage": "fault = [{at = '80ms', do = 'crash', nodes = ['n1', 'n2']}]",
+	} {
+		s := parseDiagnosed(t, "num_nodes = 3\nmax_events = 400\n"+text+"\n")
+		r := new(lab.Lab).Run(s, 1, nil)
+		r.Diagnose(s, 0)
+		if r.Ending != record.Exhausted || lab.EventsNeeded(&r) != 0 || r.Diagnosis == "" {
+			t.Errorf("%s: got ending %v, limit %d, and diagnosis %q", name, r.Ending, lab.EventsNeeded(&r), r.Diagnosis)
+		}
+	}
 }

@@ -11,8 +11,10 @@ import (
 
 // identifyPanic adds the function that has panicked to the identity of the violation, because many
 // bugs share a message such as "index out of range". It needs the stack of the panic, which the
-// world keeps until the Panicked record has been read.
+// world keeps until the Panicked record has been read. It also notes the source location, which
+// is no part of the identity, because any edit can move it.
 func (l *Lab) identifyPanic() {
+	l.where = watchdog.PanicLocation("raftkv/sim/internal/world")
 	function, violations := panickingFunction(), l.checker.Violations()
 	for i := range violations {
 		if v := &violations[i]; v.Check == check.NoPanic && function != "" {

@@ -93,7 +93,7 @@ func (w *Walk) To(stop Stop) Moment {
 	if w.end != nil {
 		return *w.end
 	}
-	l, ending := w.lab, w.lab.world.RunUntil(stop)
+	l, ending := w.lab, w.lab.advance(w.scenario.Name, w.seed, stop)
 	var at Moment
 	if ending != 0 {
 		result := l.finish(w.scenario, w.seed, ending)

@@ -29,7 +29,9 @@ type Group struct {
 	// signature.
 	violated checkCounts
 
-	// Rerun is the result of repeating the shortest run. It is nil until [Report.Rerun] is called.
+	eventsNeeded uint64 // the highest [Line.EventsNeeded]
+
+	// Rerun is the result of repeating the shortest run, or nil if [Report.Rerun] has not done so.
 	Rerun *lab.Result
 
 	// leaksState is true if reruns in fresh simulators agree with each other but differ from the
@@ -75,7 +77,7 @@ func (g *groups) add(l *Line) {
 // their wording.
 func (g *Group) includes(l *Line) bool {
 	switch {
-	case g.Status != l.Status:
+	case g.Status != l.Status, (g.eventsNeeded > 0) != (l.EventsNeeded > 0):
 		return false
 	case l.Status == lab.Violated:
 		return g.Shortest.identity() == l.identity()
@@ -87,6 +89,7 @@ func (g *Group) includes(l *Line) bool {
 
 func (g *Group) add(l *Line) {
 	g.Count++
+	g.eventsNeeded = max(g.eventsNeeded, l.EventsNeeded)
 	if len(g.Reasons) == 0 {
 		g.Reasons = l.Reasons
 	}
@@ -213,6 +216,9 @@ func (r *Report) Rerun() {
 	for i := range r.scenarios {
 		p := &r.scenarios[i]
 		for _, g := range p.groups.all {
+			if !r.needsRerun(p.subject, &g.Shortest) {
+				continue
+			}
 			seed := g.Shortest.Seed
 			if r.OnRerun != nil {
 				r.OnRerun(p.subject, seed)

@@ -26,6 +26,9 @@ type Report struct {
 	// Quiet lets a brief sweep also skip the coverage points that no scenario expects. The report
 	// must then be written with [TextOptions].Quiet.
 	Quiet bool
+	// TextOnly skips the rerun of a healthy run that has reached max_events. It must be false for a
+	// JSON report, which says whether each group's run repeats.
+	TextOnly bool
 
 	// OnRerun, if not nil, is called before [Report.Rerun] repeats a run.
 	OnRerun func(s *Subject, seed uint64)
@@ -36,6 +39,7 @@ type Report struct {
 	profile      gocover.Profile
 	failures     uint64
 	limitReached bool // plan.MaxFailures was reached
+	hasHung      bool // Run has stopped because a step of raft/ or kv/ did not return
 	foreign      bool // the runs came from a binary built from different source code
 }
 

@@ -12,6 +12,8 @@ func (t *textWriter) shortest(g *Group) {
 	l := &g.Shortest
 	run := fmt.Sprintf("seed %d, %s", l.Seed, text.Count(l.Events, "event"))
 	switch {
+	case g.Rerun == nil && l.Events == 0: // it has hung, so its length is unknown
+		t.entry("shortest", "seed %d", l.Seed)
 	case g.Rerun == nil:
 		t.entry("shortest", "%s", run)
 	case g.Differs() && (l.Trace == 0 || g.Rerun.Hash == 0): // a run that hangs has no hash

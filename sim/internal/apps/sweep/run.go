@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"raftkv/sim/internal/batch/campaign"
@@ -26,7 +27,8 @@ func (r *Report) Run(o campaign.Options) error {
 			sim.Unread = lab.Unread{Hash: brief, Patterns: brief, Numbers: brief}
 			sim.Unread.Marks = brief && r.Quiet && len(subject.Scenario.Expect.Sometimes) == 0
 			result := subject.run(sim, seed)
-			if brief && result.Status != lab.Pass { // Report.Rerun compares complete results
+			// Report.Rerun compares complete results.
+			if brief && result.Status != lab.Pass && r.needsRerun(subject, lineOf(&result)) {
 				failed.Store(true)
 				sim.Unread = lab.Unread{}
 				// If the two runs differ, keep the first, so that Rerun reports the difference.
@@ -40,6 +42,7 @@ func (r *Report) Run(o campaign.Options) error {
 			}
 			return lineOf(&result)
 		},
+		OnHang: func(campaign.Position, string) { r.hasHung = true },
 		Add: func(l *Line) bool {
 			r.add(l)
 			r.done++
@@ -58,6 +61,13 @@ const thoroughEvery = 64
 func (s *Subject) run(sim *timelimit.Lab, seed uint64) lab.Result {
 	sim.Thorough, sim.Inspect = seed%thoroughEvery == 0, s.Inspects || s.Scenario.Generates()
 	return sim.Run(s.Scenario.ForSeed(seed), seed, nil)
+}
+
+// needsRerun reports whether a run of s that has not passed is worth confirming. A hang in raft/ or
+// kv/ would occupy another core, and a run that only lacks events is long and shows no failure.
+func (r *Report) needsRerun(s *Subject, l *Line) bool {
+	hasHung := s.Scenario.Cluster.Server.Protocol == "" && slices.Contains(l.Reasons, reasonStuck)
+	return !hasHung && (l.EventsNeeded == 0 || !r.TextOnly)
 }
 
 // Merged builds a report from the lines of merged files, which may come from other machines or

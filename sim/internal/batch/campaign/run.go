@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"raftkv/sim/internal/batch/timelimit"
@@ -30,6 +31,8 @@ type Work[L any] struct {
 	Run      func(*timelimit.Lab, Position) L
 	Read     func(line []byte) (L, error) // parses an existing line
 	Add      func(L) (more bool)          // adds the next result to the report
+	// OnHang, if not nil, is called for the first run that hangs in raft/ or kv/.
+	OnHang func(at Position, reason string)
 }
 
 // A Bug is a panic in the simulator itself during a run.
@@ -48,7 +51,8 @@ const maxAhead = 64
 
 // Run executes the runs of w. It starts them in order and skips those that already have a line in
 // the results file. It writes each line as soon as its run finishes, so killing the process loses
-// only the runs in progress. After o.Stop is closed, the runs in progress still finish.
+// only the runs in progress. After o.Stop is closed, the runs in progress still finish. A hang in
+// raft/ or kv/ has the same effect, because the step keeps its core busy until the process exits.
 //
 // Results are passed to w.Add in order. The report therefore always covers a prefix of the
 // campaign, apart from runs that are missing from merged files.
@@ -93,6 +97,7 @@ type runner[L any] struct {
 	next     uint64     // next number to claim
 	finished map[uint64]outcome[L]
 	done     bool // the report needs no more results
+	hasHung  bool
 	err      error
 }
 
@@ -106,17 +111,41 @@ type outcome[L any] struct {
 // work is the loop of one worker. It reuses one Lab for all its runs.
 func (r *runner[L]) work() {
 	world := new(timelimit.Lab)
-	for {
-		number, ok := r.claim()
-		if !ok {
-			return
+	var number uint64
+	loop := func() {
+		for ok := true; ok; {
+			if number, ok = r.claim(); ok {
+				ok = r.execute(world, number)
+			}
 		}
-		result := r.attempt(world, r.At(number))
-		if result.err != nil {
-			world = new(timelimit.Lab) // the panic left the old one inconsistent
-		}
-		r.finish(number, result)
 	}
+	isGuest := func(protocol string) bool { return protocol != "" }
+	if plan := r.lines.Plan(); plan == nil || slices.ContainsFunc(plan.Protocols(), isGuest) {
+		loop()
+	} else if !world.Watch(loop) {
+		r.execute(world, number) // only converts the hang to a result
+	}
+}
+
+// execute runs and finishes a claimed number. It returns false after a panic, which leaves world
+// inconsistent and ends the campaign.
+func (r *runner[L]) execute(world *timelimit.Lab, number uint64) bool {
+	at := r.At(number)
+	result := r.attempt(world, at)
+	if reason := world.Hang(); reason != "" {
+		r.stopForHang(at, reason)
+	}
+	r.finish(number, result)
+	return result.err == nil
+}
+
+func (r *runner[L]) stopForHang(at Position, reason string) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if !r.hasHung && !r.done && r.OnHang != nil {
+		r.OnHang(at, reason)
+	}
+	r.hasHung = true
 }
 
 func (r *runner[L]) attempt(world *timelimit.Lab, p Position) (result outcome[L]) {
@@ -173,7 +202,7 @@ func (r *runner[L]) shouldStop() bool {
 	case <-r.Stop:
 		return true
 	default:
-		return r.err != nil || r.done
+		return r.err != nil || r.done || r.hasHung
 	}
 }
 

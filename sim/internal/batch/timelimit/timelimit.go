@@ -1,6 +1,6 @@
 // Package timelimit guards against hangs in a guest, a protocol implementation other than
 // raftkv/raft. If the guest's Step method does not return before a watchdog timeout, the run ends
-// with an inconclusive result.
+// with an inconclusive result. After [watchdog.WatchCore], the same applies to raft/ and kv/.
 package timelimit
 
 import (
@@ -12,7 +12,7 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// A Lab wraps a [lab.Lab] and abandons a run if the guest hangs.
+// A Lab wraps a [lab.Lab] and abandons a run that hangs.
 type Lab struct {
 	// Thorough enables the two slow checks: the full linearizability search and valid_state.
 	Thorough bool
@@ -21,66 +21,71 @@ type Lab struct {
 	Record   bool          // gives each result of whole servers a [capture.Recording]
 	Controls *lab.Controls // may be nil
 
-	lab *lab.Lab // nil before the first run and after a guest hangs
+	lab  *lab.Lab       // nil before the first run and after a hang
+	call *watchdog.Call // nil unless [Lab.Watch] has started a watchdog
+	hang string         // see [Lab.Hang]
 }
 
-// Run is like [lab.Lab.Run], but returns status [lab.Undecided] if the guest hangs.
-func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) lab.Result {
+// Watch calls f, whose runs with the new Lab l must all be of raft/. They share one watchdog,
+// because starting one takes 2% of a short run. If a run hangs, Watch abandons f and returns false.
+// From then on, [Lab.Run] returns the result of that hang at once, so that the caller can repeat
+// the interrupted work.
+func (l *Lab) Watch(f func()) (hasReturned bool) {
+	if !watchdog.WatchesCore() {
+		f()
+		return true
+	}
+	l.hang = watchdog.Catch(func() {
+		watchdog.DoCore(func(c *watchdog.Call) {
+			l.call = c
+			f()
+		})
+	})
+	return l.hang == ""
+}
+
+// Hang describes the step of raft/ or kv/ in which a run has hung, or returns "" if none has.
+func (l *Lab) Hang() string { return l.hang }
+
+// Run is like [lab.Lab.Run], but returns status [lab.Undecided] if the run hangs.
+func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) (result lab.Result) {
+	if l.call != nil && l.hang != "" {
+		return lab.Stuck(s, seed, l.hang)
+	}
 	if l.lab == nil {
-		l.lab = new(lab.Lab)
+		l.lab = lab.NewWatched(l.call)
 	}
 	l.lab.Thorough, l.lab.Blind = l.Thorough, !l.Thorough && !l.Inspect
 	l.lab.Unread = l.Unread
 	l.Controls.Attach(l.lab)
-	if s.Cluster.Server.Protocol == "" {
-		return l.lab.Run(s, seed, sink)
-	}
-	if l.Record {
+	isGuest := s.Cluster.Server.Protocol != ""
+	if l.Record && isGuest {
 		capture.Attach(l.lab)
 	}
-	where := ""
-	result := recoverStuck(s, seed, func() lab.Result {
-		return l.lab.Run(s, seed, func(r *record.Record) {
-			if r.Kind == record.Panicked {
-				where = watchdog.PanicLocation("raftkv/sim/internal/world")
-			}
-			if sink != nil {
-				sink(r)
-			}
-		})
-	})
-	result.Where = where
-	if result.Stuck != "" {
-		l.lab = nil
+	if !isGuest && (l.call != nil || !watchdog.WatchesCore()) {
+		return l.lab.Run(s, seed, sink)
 	}
-	return result
+	reason := watchdog.Catch(func() { result = l.lab.Run(s, seed, sink) })
+	if reason == "" {
+		return result
+	}
+	l.lab = nil // the hung step may still be using it
+	if !isGuest {
+		l.hang = reason
+	}
+	return lab.Stuck(s, seed, reason)
 }
 
 // HasViolation is like [lab.Lab.HasViolation].
 func (l *Lab) HasViolation() bool { return l.lab != nil && l.lab.HasViolation() }
 
-// Verify is like [lab.Controls.Verify], but returns status [lab.Undecided] if the guest hangs.
+// Verify is like [lab.Controls.Verify], but returns status [lab.Undecided] if the run hangs.
 func Verify(c *lab.Controls, s *scenario.Scenario, seed uint64, sink record.Sink) (
 	first lab.Result, difference *timeline.Difference,
 ) {
-	first = recoverStuck(s, seed, func() (result lab.Result) {
-		result, difference = c.Verify(s, seed, sink)
-		return result
-	})
+	reason := watchdog.Catch(func() { first, difference = c.Verify(s, seed, sink) })
+	if reason != "" {
+		return lab.Stuck(s, seed, reason), nil
+	}
 	return first, difference
-}
-
-// recoverStuck returns the result of run, or an inconclusive result if the guest hangs. A hung
-// guest may still be accessing the run's Labs, so the caller must not reuse them.
-func recoverStuck(s *scenario.Scenario, seed uint64, run func() lab.Result) (result lab.Result) {
-	defer func() {
-		switch value := recover().(type) {
-		case nil:
-		case watchdog.Stuck:
-			result = lab.Stuck(s, seed, string(value))
-		default:
-			panic(value)
-		}
-	}()
-	return run()
 }

@@ -109,7 +109,13 @@ func TestAGuestThatPanicsIsConvicted(t *testing.T) {
 		if again := new(lab.Lab).Run(scenarioFor(t, protocol), 1, nil); again.Hash != r.Hash {
 			t.Errorf("%s has another run in another lab", protocol)
 		}
-		if r := l.Run(scenarioFor(t, "raft"), 1, nil); r.Status != lab.Pass {
+		if verified, _ := Verify(new(lab.Controls), scenarioFor(t, protocol), 1, nil); verified.Where != r.Where {
+			t.Errorf("Verify says that %s panics at %q, want %q", protocol, verified.Where, r.Where)
+		}
+		if strings.Contains(r.Identity(), r.Where) {
+			t.Errorf("the identity %q depends on a line number", r.Identity())
+		}
+		if r := l.Run(scenarioFor(t, "raft"), 1, nil); r.Status != lab.Pass || r.Where != "" {
 			t.Errorf("after %s, raft is %s", protocol, r.Status)
 		}
 	}
@@ -125,4 +131,25 @@ func TestAPanicKeepsItsStack(t *testing.T) {
 		}
 	}()
 	new(Lab).Run(scenarioFor(t, "blind"), 1, nil)
+}
+
+func TestWatchdogDoesNotChangeRuns(t *testing.T) {
+	s, err := scenario.Parse("f.toml", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := new(Lab).Run(s, 1, nil).Hash
+	watchdog.WatchCore(func(string) {})
+	defer watchdog.WatchCore(nil)
+	runTwice := func(l *Lab) {
+		for range 2 {
+			if r := l.Run(s, 1, nil); r.Hash != want || l.Hang() != "" {
+				t.Errorf("got hash %v and hang %q, want hash %v", r.Hash, l.Hang(), want)
+			}
+		}
+	}
+	runTwice(new(Lab))
+	if shared := new(Lab); !shared.Watch(func() { runTwice(shared) }) {
+		t.Errorf("Watch gave up: %s", shared.Hang())
+	}
 }

@@ -51,6 +51,9 @@ func (p *Plan) DefaultBy() string {
 				var world timelimit.Lab
 				world.Unread = lab.Unread{Hash: true, Marks: true}
 				result := world.Run(s, seed+1, nil)
+				if world.Hang() != "" {
+					return DefaultMetric // every further trial could take as long
+				}
 				value += m.value(&result)
 			}
 			least, most = min(least, value), max(most, value)

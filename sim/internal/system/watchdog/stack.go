@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// framesMax is the maximum number of stack frames reported for a panic.
+// framesMax is the maximum number of stack frames reported for a panic or a hang.
 const framesMax = 4
 
-// PanicLocation returns the source locations at which a guest panicked or called runtime.Goexit,
-// innermost first. It returns "" if the locations are not in the guest's own Go code. The parameter
-// caller names the package that called the guest. Call PanicLocation from a deferred function while
+// PanicLocation returns the source locations at which a protocol panicked or called runtime.Goexit,
+// innermost first. It returns "" if the locations are not in its own Go code. The parameter
+// caller names the package that called it. Call PanicLocation from a deferred function while
 // the panic is in progress.
 func PanicLocation(caller string) string {
 	var locations []string
@@ -25,9 +25,7 @@ func PanicLocation(caller string) string {
 			return "" // a WebAssembly module's panic message includes its location
 		}
 		if !strings.HasPrefix(f.Function, "runtime.") {
-			file := filepath.ToSlash(f.File)
-			location := path.Join(path.Base(path.Dir(file)), path.Base(file))
-			locations = append(locations, fmt.Sprintf("%s:%d", location, f.Line))
+			locations = append(locations, fmt.Sprintf("%s:%d", shortPath(f.File), f.Line))
 		}
 	}
 	return strings.Join(locations, ", called from ")
@@ -48,4 +46,47 @@ func PanicFrames() (callers []runtime.Frame) {
 		inPanic = inPanic || f.Function == "runtime.gopanic" || f.Function == "runtime.Goexit"
 	}
 	return callers
+}
+
+// shortPath returns the last two elements of a file's path.
+func shortPath(file string) string {
+	file = filepath.ToSlash(file)
+	return path.Join(path.Base(path.Dir(file)), path.Base(file))
+}
+
+// currentGoroutine returns the text with which a traceback of the calling goroutine begins, such as
+// "goroutine 7 ".
+func currentGoroutine() string {
+	var header [64]byte
+	words := strings.Fields(string(header[:runtime.Stack(header[:], false)]))
+	return words[0] + " " + words[1] + " "
+}
+
+// coreLocation returns the source locations in raft/ or kv/ at which a goroutine is running,
+// innermost first, or "" if it is elsewhere. Only a traceback shows another goroutine's stack.
+func coreLocation(goroutine string) string {
+	for size := 64 << 10; ; size *= 4 {
+		all := make([]byte, size)
+		if n := runtime.Stack(all, true); n < size {
+			return coreLocationIn(string(all[:n]), goroutine)
+		}
+	}
+}
+
+// coreLocationIn implements coreLocation for the given tracebacks, of which the caller's is first.
+func coreLocationIn(tracebacks, goroutine string) string {
+	_, stack, _ := strings.Cut(tracebacks, "\n\n"+goroutine)
+	stack, _, _ = strings.Cut(stack, "\n\n")
+	var locations []string
+	lines := strings.Split(stack, "\n")
+	for i, call := range lines[:len(lines)-1] {
+		if strings.HasPrefix(call, "raftkv/sim/") || len(locations) == framesMax {
+			break
+		}
+		if strings.HasPrefix(call, "raftkv/raft") || strings.HasPrefix(call, "raftkv/kv") {
+			position, _, _ := strings.Cut(strings.TrimSpace(lines[i+1]), " +0x")
+			locations = append(locations, shortPath(position))
+		}
+	}
+	return strings.Join(locations, ", called from ")
 }

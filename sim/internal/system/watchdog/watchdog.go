@@ -1,7 +1,7 @@
 // Package watchdog runs guests, which are third-party protocol implementations, and detects calls
 // that never return. A guest may loop forever, block forever, or exit its goroutine, as
 // testing.T.FailNow does. Apart from this detection, a run does not depend on how long it takes.
-// Start with [Do].
+// Start with [Do]. [DoCore] is its counterpart for raft/ and kv/.
 package watchdog
 
 import (
@@ -35,6 +35,7 @@ type Call struct {
 	steps    atomic.Uint64 // completed steps; set to abandoned when Do gives up
 	survived bool
 	panicked *Panic
+	core     coreRun // only for [DoCore]
 }
 
 // abandoned is the value of Call.steps that marks a call on which [Do] has given up.
@@ -50,7 +51,12 @@ var leaked atomic.Int64
 // panics with a [*Panic]. If f neither returns nor calls [Call.Step] within [Limit], Do panics with
 // [Stuck]. If hasTime is not nil and returns false, Do gives up after only a tenth of Limit.
 func Do(name string, hasTime func() bool, f func(*Call)) {
-	c := &Call{ended: make(chan struct{})}
+	new(Call).do(f, func(s *stall) string { return s.checkGuest(name, hasTime) })
+}
+
+// do implements [Do]. After each tick without a step, it gives up if giveUp returns a reason.
+func (c *Call) do(f func(*Call), giveUp func(*stall) (reason string)) {
+	c.ended = make(chan struct{})
 	go func() {
 		defer close(c.ended)
 		defer func() {
@@ -67,13 +73,28 @@ func Do(name string, hasTime func() bool, f func(*Call)) {
 		f(c)
 		c.survived = true
 	}()
-	c.wait(name, hasTime)
+	c.wait(giveUp)
 	switch {
 	case c.panicked != nil:
 		panic(c.panicked)
 	case !c.survived:
 		runtime.Goexit()
 	}
+}
+
+// Catch calls f. If f panics with [Stuck], Catch returns the description, and otherwise "".
+func Catch(f func()) (reason string) {
+	defer func() {
+		switch value := recover().(type) {
+		case nil:
+		case Stuck:
+			reason = string(value)
+		default:
+			panic(value)
+		}
+	}()
+	f()
+	return ""
 }
 
 // Step reports that the guest has completed a step. If [Do] has abandoned the call, Step blocks
@@ -91,16 +112,14 @@ func (c *Call) AllowGoexit() {
 	}
 }
 
-func (c *Call) wait(name string, hasTime func() bool) {
+func (c *Call) wait(giveUp func(*stall) (reason string)) {
 	// Count ticks rather than elapsed time, so that a suspended or starved process is not timed
 	// out.
 	tick := min(Limit/10, 100*time.Millisecond)
 	clock := time.NewTicker(tick)
 	defer clock.Stop()
 	var steps uint64
-	// elapsed is the total length of the ticks since the last step, and charged is the guest's
-	// share of that time.
-	var elapsed, charged time.Duration
+	var s stall
 	for used := sysinfo.CPUTime(); ; {
 		select {
 		case <-c.ended:
@@ -113,27 +132,43 @@ func (c *Call) wait(name string, hasTime func() bool) {
 		if busy := sysinfo.RunnableGoroutines(); busy > 0 {
 			share = (used - before) / time.Duration(max(1, int64(busy)-leaked.Load()))
 		}
-		elapsed, charged = elapsed+tick, charged+share
+		s.elapsed, s.charged = s.elapsed+tick, s.charged+share
 		if now := c.steps.Load(); now != steps {
-			steps, elapsed, charged = now, 0, 0
+			steps, s = now, stall{}
 			continue
 		}
-		if all, _ := sysinfo.MemoryUsage(); all > sysinfo.MemoryLimit() {
-			OnOutOfMemory(fmt.Sprintf("%s uses more than %d MB of memory", name,
-				sysinfo.MemoryLimit()>>20))
-		}
-		reason := ""
-		switch {
-		case elapsed >= Limit/10 && hasTime != nil && !hasTime():
-			reason = name + " had not returned when the time limit expired"
-		case charged >= Limit:
-			reason = fmt.Sprintf("%s did not return within %v", name, Limit)
-		}
-		if reason != "" && c.steps.CompareAndSwap(steps, abandoned) {
+		all, _ := sysinfo.MemoryUsage()
+		s.lacksMemory = all > sysinfo.MemoryLimit()
+		if reason := giveUp(&s); reason != "" && c.steps.CompareAndSwap(steps, abandoned) {
 			leaked.Add(1)
 			panic(Stuck(reason))
 		}
 	}
+}
+
+// A stall is the period since a call's last step.
+type stall struct {
+	elapsed     time.Duration // the total length of its ticks
+	charged     time.Duration // the call's share of that time
+	lacksMemory bool          // the process exceeds [sysinfo.MemoryLimit]
+
+	sampled time.Duration // the value of charged when [DoCore] last looked at the stack
+	inCore  time.Duration // the part of sampled that was spent in raft/ or kv/
+}
+
+// checkGuest returns the reason to give up on a guest, or "". The arguments are those of [Do].
+func (s *stall) checkGuest(name string, hasTime func() bool) (reason string) {
+	if s.lacksMemory {
+		OnOutOfMemory(fmt.Sprintf("%s uses more than %d MB of memory", name,
+			sysinfo.MemoryLimit()>>20))
+	}
+	switch {
+	case s.elapsed >= Limit/10 && hasTime != nil && !hasTime():
+		return name + " had not returned when the time limit expired"
+	case s.charged >= Limit:
+		return fmt.Sprintf("%s did not return within %v", name, Limit)
+	}
+	return ""
 }
 
 // A Panic carries a panic from another goroutine, whose stack trace would otherwise be lost.

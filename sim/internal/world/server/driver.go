@@ -111,7 +111,7 @@ func (d outputDriver) hasActions() bool        { return d.hasOutput() }
 // [Server.NotifyUnreachable].
 func (s *Server) UsesUnreachable() bool { return s.traits.reachability }
 
-// SetWatchdog makes all further steps of the server's guest run under c, which detects a step that
+// SetWatchdog makes all further steps of the server run under c, which detects a step that
 // never returns.
 func (s *Server) SetWatchdog(c *watchdog.Call) { s.watchdogCall = c }
 

@@ -1,0 +1,115 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/testutil/deeptest"
+)
+
+func TestWhichCommandsWatchCore(t *testing.T) {
+	for line, want := range map[string]bool{
+		"default@1": true, "sweep": true, "study": true, "replay default@1 -event 9": true,
+		"replay default@1 -step": false, "replay default@1 -event 9 -break": false, "play": false,
+	} {
+		c, rest, _ := splitCommand(strings.Fields(line))
+		if _, err := c.parse(new(shell), rest); err != nil || c.watchesCore() != want {
+			t.Errorf("sim %s: watched is %v, with error %v", line, c.watchesCore(), err)
+		}
+	}
+}
+
+// shortLimit replaces the watchdog's limit in the binary that buildWithBugs returns.
+const shortLimit = 300 * time.Millisecond
+
+// buildWithBugs builds a sim in which some functions begin with a faulty statement. It returns the binary and the
+// location of each statement, by function.
+func buildWithBugs(t *testing.T) (binary string, locations map[string]string) {
+	root, dir := repository(t), t.TempDir()
+	overlay, locations := map[string]string{}, map[string]string{}
+	replace := func(file, text string) {
+		writeBelow(t, dir, file, text)
+		overlay[filepath.Join(root, file)] = filepath.Join(dir, file)
+	}
+	for _, bug := range []struct{ file, function, statement string }{
+		{"raft/snapshot.go", "install", "for s.Index > 0 {}"},
+		{"raft/transfer.go", "onTimeoutNow", "_ = n.log.at(n.log.lastIndex() + 1)"},
+		{"kv/store.go", "execute", `for c.Key == "spin" {}`},
+	} {
+		source := contents(t, filepath.Join(root, bug.file))
+		at := strings.Index(source, ") "+bug.function+"(")
+		if at < 0 {
+			t.Fatalf("%s has no method %s", bug.file, bug.function)
+		}
+		at += strings.Index(source[at:], "{\n") + 1
+		replace(bug.file, source[:at]+bug.statement+source[at:])
+		locations[bug.function] = fmt.Sprintf("%s:%d", bug.file, 1+strings.Count(source[:at], "\n"))
+	}
+	replace("sim/limit.go", fmt.Sprintf(
+		`package main
+import "raftkv/sim/internal/system/watchdog"
+func init() { watchdog.Limit = %d }`, shortLimit))
+	binary = filepath.Join(dir, "sim.exe")
+	build := gobuild.Build{Dir: root, Package: "./sim", Output: binary, Overlay: overlay}
+	if err := build.Run(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return binary, locations
+}
+
+// TestBugsInCoreAreLocated checks what each command prints if raft/ or kv/ hangs or panics.
+func TestBugsInCoreAreLocated(t *testing.T) {
+	deeptest.Only(t, "it builds sim, and waits for its watchdog")
+	binary, at := buildWithBugs(t)
+	t.Chdir(t.TempDir())
+	const load = "num_nodes = 3\nworkload = {stop = '2s', think_time = '50ms'}\n"
+	writeFile(t, "install.toml", load+"raft = {snapshot_every = 5, trailing_entries = 0}\n"+
+		"fault = [{at = '200ms', do = 'crash', node = 'follower', for = '1s'}]")
+	writeFile(t, "transfer.toml", load+"fault = [{at = '500ms', do = 'transfer_leader', node = 'follower'}]")
+	writeFile(t, "spin.toml", "workload.script = [{at = '1s', client = 'c1', put = 'spin', value = 'v'}]")
+	hang := func(more ...string) []string { return append(more, "install with seed 71", at["install"]) }
+	const command = "-scenario install.toml -seed 71"
+	for _, test := range []struct {
+		line string
+		code int
+		want []string
+	}{
+		{"install.toml@71", exitUndecided, hang(command)},
+		{"install.toml@71 -verify -out saved", exitUndecided, hang(command)},
+		{"spin.toml@1", exitUndecided, []string{at["execute"]}},
+		{"replay install.toml@71", exitUndecided, hang("replay install.toml@71")},
+		{"replay install.toml@71 -until 5s -json", exitUndecided, hang(`"status":"undecided"`)},
+		{"replay install.toml@71 -until 1s", exitPass, nil},
+		{"sweep install.toml -seeds 71-99 -j 1", exitUndecided, hang(command, "28 of 29")},
+		{"sweep install.toml -seeds 71-99 -j 3", exitUndecided, hang(command, "26 of 29")},
+		{"sweep transfer.toml install.toml -seeds 71-72 -j 1", exitViolation, hang(command, at["onTimeoutNow"])},
+		{"study install.toml -vary num_clients=2,3 -seeds 71-99 -j 1", exitUndecided, hang(command)},
+		{"study install.toml -seeds 71-99 -j 1 -o costs.json", exitUndecided, hang()},
+		{"transfer.toml@1", exitViolation, []string{at["onTimeoutNow"]}},
+		{"replay transfer.toml@1", exitViolation, []string{at["onTimeoutNow"]}},
+	} {
+		cmd := exec.CommandContext(t.Context(), binary, strings.Fields(test.line)...)
+		output, _ := cmd.CombinedOutput()
+		if code := cmd.ProcessState.ExitCode(); code != test.code || !mentions(string(output), test.want...) {
+			t.Errorf("sim %s: got exit code %d, want %d and %q in\n%s", test.line, code, test.code, test.want, output)
+		}
+	}
+
+	// A pager that stops reading blocks the run, but not in raft/ or kv/.
+	paged := exec.CommandContext(t.Context(), binary, "default@1", "-v", "-set", "workload.requests_per_client=200")
+	pipe, _ := paged.StdoutPipe()
+	if err := paged.Start(); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(5 * shortLimit)
+	io.Copy(io.Discard, pipe)
+	if err := paged.Wait(); err != nil {
+		t.Errorf("behind a pager: %v", err)
+	}
+}

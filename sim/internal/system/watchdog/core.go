@@ -1,0 +1,85 @@
+package watchdog
+
+import (
+	"fmt"
+	"sync"
+
+	"raftkv/sim/internal/system/sysinfo"
+)
+
+// warn is nil until [WatchCore] is called.
+var warn func(message string)
+
+// WatchCore requests that the runs of raft/ and kv/ in this process use [DoCore]. By default they
+// stay on the caller's goroutine, where a debugger or a test's timeout shows the whole stack. The
+// function f receives the warnings about memory. Call WatchCore before the first run.
+func WatchCore(f func(message string)) { warn = f }
+
+// WatchesCore reports whether [WatchCore] has been called.
+func WatchesCore() bool { return warn != nil }
+
+// DoCore is like [Do], but counts only the time that f spends in raft/ or kv/, between
+// [Call.BeginRun] and [Call.EndRun]. If memory runs low, it only warns, because a large store may
+// need that much.
+func DoCore(f func(*Call)) {
+	c := new(Call)
+	c.do(func(*Call) {
+		c.core.goroutine = currentGoroutine()
+		f(c)
+	}, func(s *stall) string { return c.core.check(s, coreLocation) })
+}
+
+// A coreRun is the run that a call of [DoCore] is simulating.
+type coreRun struct {
+	goroutine string // see currentGoroutine; set before the first run
+
+	mutex     sync.Mutex // guards the following fields
+	scenario  string
+	seed      uint64
+	isRunning bool
+	hasWarned bool
+}
+
+// BeginRun reports that the function passed to [DoCore] starts or resumes a run.
+func (c *Call) BeginRun(scenario string, seed uint64) {
+	c.Step()
+	r := &c.core
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	r.scenario, r.seed, r.isRunning, r.hasWarned = scenario, seed, true, false
+}
+
+// EndRun reports that the run has ended or paused. Like [Call.Step], it blocks forever if the call
+// has been abandoned.
+func (c *Call) EndRun() {
+	c.Step()
+	c.core.mutex.Lock()
+	defer c.core.mutex.Unlock()
+	c.core.isRunning = false
+}
+
+// check returns the reason to give up on the run, or "". The function locate is [coreLocation],
+// except in tests. It stops all goroutines, so check calls it only ten times per [Limit].
+func (r *coreRun) check(s *stall, locate func(goroutine string) string) (reason string) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	period, mustWarn := s.charged-s.sampled, s.lacksMemory && !r.hasWarned
+	if !r.isRunning || period < Limit/10 && !mustWarn {
+		return ""
+	}
+	s.sampled = s.charged
+	where := locate(r.goroutine)
+	if where == "" { // as when a pager has stopped reading the timeline
+		return ""
+	}
+	step := fmt.Sprintf("a step of %s with seed %d", r.scenario, r.seed)
+	if mustWarn {
+		r.hasWarned = true
+		warn(fmt.Sprintf("more than %d MB of memory are in use during %s, at %s",
+			sysinfo.MemoryLimit()>>20, step, where))
+	}
+	if s.inCore += period; s.inCore < Limit {
+		return ""
+	}
+	return fmt.Sprintf("%s did not return within %v, at %s", step, Limit, where)
+}

@@ -1,0 +1,107 @@
+package watchdog
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestOnlyTimeInCoreCounts stalls a call outside raft/ for a while, and then inside.
+func TestOnlyTimeInCoreCounts(t *testing.T) {
+	const tick = 100 * time.Millisecond
+	for _, outside := range []time.Duration{0, Limit - time.Second, time.Hour} {
+		var c Call
+		var s stall
+		c.BeginRun("install", 7041)
+		samples, reason := 0, ""
+		for reason == "" && s.charged < 2*time.Hour {
+			s.charged += tick
+			reason = c.core.check(&s, func(string) string {
+				samples++
+				if s.charged <= outside {
+					return ""
+				}
+				return "raft/log.go:7"
+			})
+		}
+		if s.charged != outside+Limit || samples != int(10*s.charged/Limit) {
+			t.Errorf("with %v outside, gave up after %v and %d samples", outside, s.charged, samples)
+		}
+		expectNames(t, reason, "install", "7041", "raft/log.go:7")
+	}
+}
+
+func expectNames(t *testing.T, message string, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if !strings.Contains(message, name) {
+			t.Errorf("%q does not name %s", message, name)
+		}
+	}
+}
+
+func TestNoHangBetweenRuns(t *testing.T) {
+	var c Call
+	c.BeginRun("install", 1)
+	c.EndRun()
+	inCore := func(string) string { return "kv/store.go:7" }
+	if reason := c.core.check(&stall{charged: time.Hour}, inCore); reason != "" {
+		t.Errorf("a run that has ended is blamed: %s", reason)
+	}
+}
+
+func TestLowMemoryWarnsOncePerRun(t *testing.T) {
+	var warnings []string
+	WatchCore(func(message string) { warnings = append(warnings, message) })
+	defer WatchCore(nil)
+	var c Call
+	for seed, where := range []string{"kv/store.go:7", "", "raft/log.go:7"} {
+		c.BeginRun("large", uint64(seed))
+		for range 3 {
+			if reason := c.core.check(&stall{lacksMemory: true}, func(string) string { return where }); reason != "" {
+				t.Errorf("gave up for lack of memory: %s", reason)
+			}
+		}
+	}
+	if len(warnings) != 2 {
+		t.Fatalf("got warnings %q, want one for each run in raft/ or kv/", warnings)
+	}
+	expectNames(t, warnings[1], "large", "seed 2", "raft/log.go:7")
+}
+
+func TestCoreLocation(t *testing.T) {
+	const tracebacks = `goroutine 1 [running]:
+main.main()
+	/my files/sim/main.go:1 +0x1
+
+goroutine 71 [runnable]:
+slices.Sort[...](...)
+	/go/src/slices/sort.go:18
+raftkv/raft.(*Node).install(...)
+	/my files/raft/snapshot.go:80
+raftkv/raft.(*Node).Step(0xc000, 0x1)
+	/my files/raft/raft.go:12 +0x1c
+raftkv/sim/internal/world.(*World).Run(0xc000)
+	/my files/sim/internal/world/scheduler.go:20 +0x1c
+
+goroutine 7 [syscall]:
+raftkv/sim/command.print(...)
+	/my files/sim/command/sinks.go:3
+raftkv/kv.(*Store).All(...)
+	/my files/kv/store.go:5
+
+goroutine 8 [runnable]:
+raftkv/kv.(*Store).Apply(...)
+	C:/raftkv/kv/store.go:9
+`
+	for goroutine, want := range map[string]string{
+		"goroutine 71 ": "raft/snapshot.go:80, called from raft/raft.go:12",
+		"goroutine 7 ":  "",
+		"goroutine 8 ":  "kv/store.go:9",
+		"goroutine 9 ":  "",
+	} {
+		if got := coreLocationIn(tracebacks, goroutine); got != want {
+			t.Errorf("%sis at %q, want %q", goroutine, got, want)
+		}
+	}
+}
