@@ -37,7 +37,8 @@ func (w *simChecker) observeHealed(r *record.Record) {
 	switch r.Kind {
 	case record.Healed:
 		minority := !h.changed && r.Servers.Len() <= w.config.Servers/2
-		if h.Kind != 0 || r.At.Sub(0) != w.config.Duration || r.Servers == 0 || minority {
+		isExtension := r.Ending == record.Settled && r.At.Sub(0) < w.config.Duration
+		if h.Kind != 0 || r.At.Sub(0) != w.config.Duration && !isExtension || r.Servers == 0 || minority {
 			w.fail(r, "the second phase begins twice, at another time, or for a minority")
 		}
 		h.Record = *r
