@@ -52,7 +52,8 @@ func (l *Lab) lateMessageHint(s *scenario.Scenario, _ *Result) *Hint {
 	}
 	advice := "Its client no longer waits for it."
 	if last.Sub(0) >= s.Cluster.Duration {
-		advice = fmt.Sprintf("To see its effect, raise duration, and send a request after %v.", last)
+		advice = fmt.Sprintf("To see its effect, raise duration, and send a request after %v.",
+			last)
 	} else if last >= 0 {
 		advice = fmt.Sprintf("To see its effect, add a request after %v.", last)
 	}

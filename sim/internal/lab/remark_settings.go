@@ -40,27 +40,28 @@ func (*Lab) unsafeLeaseHint(s *scenario.Scenario, _ *Result) *Hint {
 		return nil
 	}
 	return &Hint{
-		Says: warning + ". This run had no stale read. To make leases safe for this much drift, add",
-		Add:  "[clock]\nrho = " + rho,
+		Says: warning + ". This run had no stale read. To make leases safe for this much " +
+			"drift, add",
+		Add: "[clock]\nrho = " + rho,
 	}
 }
 
 // noCompactionHint returns a hint if servers have taken snapshots at a fixed interval, but the
 // default of trailing_entries has kept every entry. Otherwise it returns nil.
 func (l *Lab) noCompactionHint(s *scenario.Scenario, r *Result) *Hint {
-	occurred := func(k record.Kind) bool { return r.Marks[coverage.OfKind(k)] > 0 }
-	if l.isGuest || !occurred(record.SnapshotTaken) || occurred(record.Compacted) {
+	if l.isGuest || l.lastSnapshot == 0 || r.Marks[coverage.OfKind(record.Compacted)] > 0 {
 		return nil
 	}
 	const defaultTrailing = 1000
 	c := &s.Cluster
 	isFixed := c.Ranges.SnapshotEvery == world.Range{} && c.Ranges.Trailing == world.Range{}
-	if !isFixed || c.Server.Raft.TrailingEntries != defaultTrailing {
+	if !isFixed || c.Server.Raft.TrailingEntries != defaultTrailing ||
+		l.lastSnapshot > defaultTrailing { // then the run has only ended before the compaction
 		return nil
 	}
 	return &Hint{
-		Says: "Servers took snapshots, but the default raft.trailing_entries kept every entry, so " +
-			"no follower could need a snapshot. To compact the logs, set",
+		Says: "Servers took snapshots, but the default raft.trailing_entries kept every entry, " +
+			"so no follower could need a snapshot. To compact the logs, set",
 		Add: "[raft]\ntrailing_entries = 0",
 	}
 }

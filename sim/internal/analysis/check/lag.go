@@ -21,10 +21,11 @@ type Lag struct {
 // have arrived. It counts if none was lost, and the member has no write pending.
 type lagWatch struct {
 	family
-	rounds    int                                        // that a lag needs; 0 turns the watch off
-	hasChunk  func(id raft.ServerID, in vtime.Span) bool // see [Checker.WatchLags]
-	behind    raft.ServerSet                             // as of the last heartbeat
-	stuck     raft.ServerSet                             // likewise, and unchanged since the one before
+	rounds   int                                  // that a lag needs; 0 turns the watch off
+	hasChunk func(raft.ServerID, vtime.Span) bool // see [Checker.WatchLags]
+
+	behind    raft.ServerSet // as of the last heartbeat
+	stuck     raft.ServerSet // likewise, and unchanged since the one before
 	leader    raft.ServerID
 	followers [raft.MaxServers + 1]laggard
 	longest   Lag
@@ -81,8 +82,9 @@ func (w *lagWatch) onHeartbeat(r *record.Record, leader *serverView) {
 		}
 		w.behind = w.behind.With(id)
 		state := lagState{r.Term, s.commit, s.restartedIn}
-		if !before.Has(id) || f.state != state || w.hasChunk(id, vtime.Span{From: f.since, To: r.At}) {
-			*f = laggard{state: state, since: r.At, hasLoss: true} // its messages are not yet followed
+		period := vtime.Span{From: f.since, To: r.At}
+		if !before.Has(id) || f.state != state || w.hasChunk(id, period) {
+			*f = laggard{state: state, since: r.At, hasLoss: true} // a loss would go unnoticed
 			continue
 		}
 		w.stuck = w.stuck.With(id)

@@ -197,7 +197,9 @@ func TextOf(s *scenario.Scenario) string {
 // WithDurationSet returns a stored scenario as if the user had set its duration, on which a remark
 // depends.
 func WithDurationSet(s *scenario.Scenario) (*scenario.Scenario, error) {
-	set := []scenario.Assignment{{Key: "duration", Value: s.Cluster.Duration.String(), Origin: "-set"}}
+	set := []scenario.Assignment{
+		{Key: "duration", Value: s.Cluster.Duration.String(), Origin: "-set"},
+	}
 	r, err := scenario.Read(scenario.Input{Name: s.Name + ".toml", Data: s.TOML(), Set: set})
 	return r.Scenario, err
 }
