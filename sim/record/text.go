@@ -40,17 +40,12 @@ func Digest(command string) uint64 {
 			h ^= h >> 32 // mix the high bytes of the word into the low bits
 		}
 	}
-	for len(command) >= shortBlock {
-		size := shortBlock
-		switch {
-		case strings.HasPrefix(command, longPadding.dots):
-			h, size = longPadding.addTo(h), longBlock
-		case strings.HasPrefix(command, shortPadding.dots):
-			h = shortPadding.addTo(h)
-		default:
-			h = addBytes(h, command[:size])
+	for len(command) >= blockSize {
+		if blocks := countPadding(command); blocks > 0 {
+			h, command = addPadding(h, blocks), command[blocks*blockSize:]
+		} else {
+			h, command = addBytes(h, command[:blockSize]), command[blockSize:]
 		}
-		command = command[size:]
 	}
 	return addBytes(h, command)
 }
@@ -65,29 +60,40 @@ func addBytes(h uint64, s string) uint64 {
 	return h
 }
 
-// A padding is a block of the dots that make up most of a long generated value. XOR with a dot
-// changes only the low six bits of a hash, and in a product no higher bit affects those. The effect
-// of the whole block is therefore a factor, and a term that depends only on those bits.
-type padding struct {
-	dots   string
-	factor uint64
-	terms  [64]uint64
+// A long generated value consists mostly of dots, which are hashed in blocks.
+const (
+	padding   = "................................................................"
+	blockSize = len(padding) // must be 64; see addPadding
+)
+
+// countPadding returns the number of blocks of padding with which s begins.
+func countPadding(s string) int {
+	const four = padding + padding + padding + padding
+	rest := s
+	for _, dots := range [...]string{four + four + four + four, padding} {
+		for strings.HasPrefix(rest, dots) {
+			rest = rest[len(dots):]
+		}
+	}
+	return (len(s) - len(rest)) / blockSize
 }
 
-const shortBlock, longBlock = 64, 1024
-
-var shortPadding, longPadding = newPadding(shortBlock), newPadding(longBlock)
-
-func newPadding(size int) *padding {
-	p := &padding{dots: strings.Repeat(".", size), factor: 1}
-	for range size {
-		p.factor *= fnvPrime
+// addPadding extends the FNV-1a hash h with blocks of padding, in O(log blocks) time.
+//
+// XOR with a dot changes only the low six bits of h, and in a product no bit affects a lower one.
+// A block therefore turns h into h*factor + term, where term depends only on those six bits. They
+// repeat after 64 dots, so every block has the same term.
+func addPadding(h uint64, blocks int) uint64 {
+	factor := uint64(fnvPrime)
+	for power := 1; power < blockSize; power *= 2 {
+		factor *= factor
 	}
-	for h := range uint64(len(p.terms)) {
-		p.terms[h] = addBytes(h, p.dots) - h*p.factor
+	term := addBytes(h, padding) - h*factor
+	for ; blocks > 0; blocks /= 2 {
+		if blocks%2 == 1 {
+			h = h*factor + term
+		}
+		factor, term = factor*factor, term*factor+term // of twice as many blocks
 	}
-	return p
+	return h
 }
-
-// addTo returns addBytes(h, p.dots) in constant time.
-func (p *padding) addTo(h uint64) uint64 { return h*p.factor + p.terms[h%64] }

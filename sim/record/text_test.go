@@ -40,7 +40,7 @@ func TestDigestOfPadding(t *testing.T) {
 			t.Fatalf("Digest(%q) = %x, want %x", command, got, plain.Sum64())
 		}
 	}
-	dots := strings.Repeat(".", longBlock+3*shortBlock+1)
+	dots := strings.Repeat(".", 20*blockSize+1)
 	for i := range len(dots) {
 		compare(dots[i:])
 		compare(dots[:i] + "x" + dots[i+1:])

@@ -98,8 +98,13 @@ func (h Hash) addWord(w uint64) Hash {
 // unambiguous.
 func (h Hash) addString(s string) Hash {
 	h = h.addWord(uint64(len(s)))
+	word := func(s string) uint64 { return binary.LittleEndian.Uint64([]byte(s)) }
+	for ; len(s) > 32; s = s[32:] { // unrolled for long values
+		h = h.addWord(word(s[:8])).addWord(word(s[8:16]))
+		h = h.addWord(word(s[16:24])).addWord(word(s[24:32]))
+	}
 	for ; len(s) > 8; s = s[8:] {
-		h = h.addWord(binary.LittleEndian.Uint64([]byte(s[:8])))
+		h = h.addWord(word(s[:8]))
 	}
 	if s == "" {
 		return h

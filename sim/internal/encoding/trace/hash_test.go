@@ -60,7 +60,7 @@ func TestHashTellsNeighbouringTextsApart(t *testing.T) {
 
 // TestHashOfStrings compares addString with a version that assembles each word from single bytes.
 func TestHashOfStrings(t *testing.T) {
-	const text = "three words, \x00\xff and a part"
+	const text = "more than two blocks of four words, \x00\xff, and then a word and a part of one"
 	for n := range len(text) + 1 {
 		words := make([]uint64, (n+7)/8)
 		for i := range n {
