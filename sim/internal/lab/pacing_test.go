@@ -35,6 +35,14 @@ func TestTimedClientsBeginOutOfStep(t *testing.T) {
 	}
 }
 
+// TestRandomThinkTimesBeginAtTheirRate expects one request of each client, on average.
+func TestRandomThinkTimesBeginAtTheirRate(t *testing.T) {
+	for _, pause := range []string{`{dist="exponential",mean="10s"}`, "0s..20s", "9s..11s"} {
+		r := runFigure(t, "leases.toml", "fault=[]", "num_clients=1000", "duration=10s", "workload.think_time="+pause)
+		expectNear(t, "the requests with "+pause, float64(r.Numbers.Due), 1000, 0.09)
+	}
+}
+
 func TestCountedClientsBeginAfterAWholePause(t *testing.T) {
 	for number, times := range sendTimes(t, "default", "workload.think_time=1s") {
 		if times[0].Sub(0) != vtime.Second {
