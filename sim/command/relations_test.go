@@ -142,7 +142,7 @@ func (p *probe) checkStudy() {
 		p.mentions(report, "expect.at_least")
 	default:
 		p.agree("study", p.run, line, "status")
-		p.equal("whether a study rejects the setting", code == exitViolation, p.code != exitPass)
+		p.equal("whether a study fails", code == exitViolation, p.code == exitViolation)
 	}
 }
 
