@@ -55,7 +55,7 @@ func warnOfRenumbering(r *toml.Reader, root *toml.Node, before []string) {
 		}
 		remedy := "override this key too"
 		if table.Key == "regions" {
-			remedy = "set region in the pool instead"
+			remedy = "remove the pool's clients from [regions], and set region in the pool"
 		}
 		r.Warnf(n.At, "an override renumbers the clients, so c%d belongs to %s, not to %s; %s",
 			number, after[number-1], before[number-1], remedy)

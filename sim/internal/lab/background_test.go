@@ -53,3 +53,26 @@ func TestMaxCostOmitsBackgroundPools(t *testing.T) {
 		}
 	}
 }
+
+func TestBackgroundPoolHidesNoShortLoad(t *testing.T) {
+	r := runPools(t, "masked", "workload.stop=2200ms", "workload.pool[0].stop=end", "workload.route=discover",
+		"workload.timeout=100ms")
+	if r.Status != Pass || !r.hasCaveat(shortLoad) {
+		t.Errorf("%v with %v", r.Status, r.Caveats)
+	}
+}
+
+func TestStaleReadsDoNotMakeAStuckRunHealthy(t *testing.T) {
+	r := runPools(t, "masked", `fault=[{at="1s",do="crash",nodes=["n1","n2"]}]`, "max_events=6000")
+	if r.Status != Undecided || !r.LacksProgress() {
+		t.Errorf("%v, and needs %d events", r.Status, EventsNeeded(&r))
+	}
+}
+
+func TestEventsNeededCoverALaterPool(t *testing.T) {
+	set := []string{"fault=[]", "workload.pool[0].start=7s", "workload.pool[0].arrivals.rate=10000"}
+	r := runPools(t, "masked", append(set, "max_events=1500")...)
+	if whole := runPools(t, "masked", set...); EventsNeeded(&r) < whole.Events {
+		t.Errorf("the estimate is %d events, but the run has %d", EventsNeeded(&r), whole.Events)
+	}
+}

@@ -15,7 +15,7 @@ func (*Lab) noGroupsHint(s *scenario.Scenario, _ *Result) *Hint {
 		return nil
 	}
 	return &Hint{
-		Says: "[groups] has no effect because its count is 0. To simulate other Raft groups, add",
+		Says: "[groups] has no effect because its count is 0. To simulate other Raft groups, set",
 		Add:  "[groups]\ncount = 1000",
 	}
 }
@@ -28,7 +28,7 @@ func (*Lab) noStaleReadsHint(s *scenario.Scenario, r *Result) *Hint {
 	}
 	return &Hint{
 		Says: "max_stale has no effect because no server served a stale read. To let every " +
-			"server serve reads from its local state, add",
+			"server serve reads from its local state, set",
 		Add: "[raft]\nreads = \"stale\"",
 	}
 }
@@ -41,7 +41,7 @@ func (*Lab) unsafeLeaseHint(s *scenario.Scenario, _ *Result) *Hint {
 	}
 	return &Hint{
 		Says: warning + ". This run had no stale read. To make leases safe for this much " +
-			"drift, add",
+			"drift, set",
 		Add: "[clock]\nrho = " + rho,
 	}
 }
