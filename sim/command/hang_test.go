@@ -5,10 +5,12 @@ import (
 	"io"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
 
+	"raftkv/kv"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 )
@@ -112,4 +114,16 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 	if err := paged.Wait(); err != nil {
 		t.Errorf("behind a pager: %v", err)
 	}
+}
+
+func TestPanicOutsideAStepIsLocated(t *testing.T) {
+	defer func() {
+		var stderr strings.Builder
+		(&shell{stderr: &stderr}).reportBug([]string{"run"}, recover(), debug.Stack())
+		if message, _, _ := strings.Cut(stderr.String(), "\ngoroutine "); !strings.Contains(message, " kv/") {
+			t.Errorf("no location in %q", message)
+		}
+	}()
+	var missing *kv.Store
+	t.Log(missing.Digest())
 }

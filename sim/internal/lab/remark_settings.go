@@ -60,7 +60,7 @@ func (l *Lab) noCompactionHint(s *scenario.Scenario, r *Result) *Hint {
 		return nil
 	}
 	return &Hint{
-		Says: "Servers took snapshots, but the default raft.trailing_entries kept every entry, " +
+		Says: "Servers took snapshots, but raft.trailing_entries = 1000 kept every entry, " +
 			"so no follower could need a snapshot. To compact the logs, set",
 		Add: "[raft]\ntrailing_entries = 0",
 	}

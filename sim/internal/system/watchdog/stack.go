@@ -77,6 +77,17 @@ func coreLocation(goroutine string) string {
 func coreLocationIn(tracebacks, goroutine string) string {
 	_, stack, _ := strings.Cut(tracebacks, "\n\n"+goroutine)
 	stack, _, _ = strings.Cut(stack, "\n\n")
+	return coreFrames(stack)
+}
+
+// CorePanic returns the source locations in raft/ or kv/ at which the first panic in a traceback
+// began, or "" if it began elsewhere.
+func CorePanic(traceback string) string {
+	return coreFrames(traceback[max(0, strings.LastIndex(traceback, "\npanic(")):])
+}
+
+// coreFrames returns the locations in raft/ or kv/ that precede the simulator's first frame.
+func coreFrames(stack string) string {
 	var locations []string
 	lines := strings.Split(stack, "\n")
 	for i, call := range lines[:len(lines)-1] {
