@@ -158,7 +158,9 @@ func (p *probe) checkBackground() {
 	}
 	e, measured := &p.scenario.Expect, p.run["numbers"].(jsonObject)["pools"].([]any)[0].(jsonObject)
 	isUnserved := measured["name"] == "" && measured["due"] != 0.0 && measured["answers"] == 0.0
-	if isUnserved && e.MinAnsweredRatio > 0 && e.Result != "fail" && p.code == exitPass {
+	// With manual steps, a warning says that the ratio does not apply.
+	needsResponse := e.MinAnsweredRatio > 0 && e.Result != "fail" && p.scenario.Cluster.ByHand.After == 0
+	if isUnserved && needsResponse && p.code == exitPass {
 		p.Fatalf("the run passes, although no measured request has completed")
 	}
 }

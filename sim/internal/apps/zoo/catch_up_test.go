@@ -37,7 +37,7 @@ func TestBugThatPassesGetsARemark(t *testing.T) {
 	}{
 		{&joinerRejectsSnapshot, "join-under-load", "no catch-up", nil},
 		{&joinerRejectsSnapshot, "join-under-load", "no catch-up",
-			[]string{"network.loss=0.05", "network.bandwidth=1MB", "workload.timeout=60ms"}},
+			[]string{"network.loss=0.05", "network.bandwidth=1MB", "workload.timeout=60ms", "fault[0].at=10s"}},
 		{&snapshotRepeats, "snapshot-under-load", "no catch-up", nil},
 		{&transferStartsOver, "snapshot-under-load", "no catch-up", []string{"raft.snapshot_chunk=8"}},
 		{&requestNeverTimesOut, "restart-then-transfer", "no catch-up", nil},
