@@ -3,6 +3,7 @@ package scenario_test
 import (
 	"testing"
 
+	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
 )
 
@@ -21,5 +22,21 @@ func TestGeneratedMaxEventsCoversRetries(t *testing.T) {
 	}
 	if got := maxEvents(file + "max_events = 1000"); got != 1000 {
 		t.Errorf("max_events is %d, want the file's 1000", got)
+	}
+}
+
+// TestGeneratedLimitsCoverHeartbeats has a leader that may send 720,000 heartbeats to each of eight
+// followers. Each has a response, unless it waits at a server that stays paused.
+func TestGeneratedLimitsCoverHeartbeats(t *testing.T) {
+	const file = "generate = true\nnum_nodes = 9\nsettle = '1h'\nraft.heartbeat = '5ms'\nworkload.retry = 'off'"
+	s, err := scenario.Parse("test.toml", []byte(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(30) {
+		c := &s.ForSeed(seed).Cluster
+		if world.HealsPartly(c) || c.MaxEvents < 2*8*720_000 {
+			t.Errorf("seed %d: heal is %+v, and max_events is %d", seed, c.Heal, c.MaxEvents)
+		}
 	}
 }

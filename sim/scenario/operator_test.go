@@ -6,6 +6,8 @@ func TestOperatorErrors(t *testing.T) {
 	const (
 		force    = `{at = "1s", do = "force_new_cluster", node = "n1"}`
 		openLoop = `workload = {arrivals = {rate = 200}, retry = "10ms", requests_per_client = 40}` + "\n"
+		// Four followers get 2,880,000 heartbeats in that hour.
+		longWait = "settle = \"1h\"\nraft.heartbeat = \"5ms\"\n"
 	)
 	base, err := Parse("base.toml", nil)
 	if err != nil {
@@ -30,6 +32,11 @@ func TestOperatorErrors(t *testing.T) {
 		openLoop + `storage = {fsync = "50ms", fsync_blocks = true, group_commit = true}`:                    false,
 		openLoop + `storage = {fsync = "50ms", serial_writes = "random"}`:                                    true,
 		openLoop + `storage = {fsync = "1ms", fsync_blocks = true}`:                                          false,
+
+		longWait:                               false,
+		longWait + `heal = "core"`:             true,
+		longWait + `heal = ["n1", "n2", "n3"]`: true,
+		`heal = "core"`:                        false,
 	} {
 		s, err := Parse("test.toml", []byte(text))
 		if err != nil {
