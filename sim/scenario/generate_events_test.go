@@ -28,7 +28,7 @@ func TestGeneratedMaxEventsCoversRetries(t *testing.T) {
 // TestGeneratedLimitsCoverHeartbeats has a leader that may send 720,000 heartbeats to each of eight
 // followers. Each has a response, unless it waits at a server that stays paused.
 func TestGeneratedLimitsCoverHeartbeats(t *testing.T) {
-	const file = "generate = true\nnum_nodes = 9\nsettle = '1h'\nraft.heartbeat = '5ms'\nworkload.retry = 'off'"
+	const file = "generate = true\nnum_nodes = 9\nraft.heartbeat = '5ms'\nworkload = {timeout = '15m', retry = 'off'}"
 	s, err := scenario.Parse("test.toml", []byte(file))
 	if err != nil {
 		t.Fatal(err)

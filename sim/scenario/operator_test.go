@@ -6,8 +6,8 @@ func TestOperatorErrors(t *testing.T) {
 	const (
 		force    = `{at = "1s", do = "force_new_cluster", node = "n1"}`
 		openLoop = `workload = {arrivals = {rate = 200}, retry = "10ms", requests_per_client = 40}` + "\n"
-		// Four followers get 2,880,000 heartbeats in that hour.
-		longWait = "settle = \"1h\"\nraft.heartbeat = \"5ms\"\n"
+		// Four attempts take an hour, in which four followers get 2,880,000 heartbeats.
+		longWait = "workload.timeout = \"15m\"\nraft.heartbeat = \"5ms\"\n"
 	)
 	base, err := Parse("base.toml", nil)
 	if err != nil {
@@ -37,6 +37,8 @@ func TestOperatorErrors(t *testing.T) {
 		longWait + `heal = "core"`:             true,
 		longWait + `heal = ["n1", "n2", "n3"]`: true,
 		`heal = "core"`:                        false,
+
+		"heal = 'core'\nsettle = '1h'\nraft.heartbeat = '5ms'": false,
 	} {
 		s, err := Parse("test.toml", []byte(text))
 		if err != nil {
