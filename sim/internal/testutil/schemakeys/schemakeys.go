@@ -18,7 +18,6 @@ var NotGenerated = map[string]string{
 	"generate":              "it selects the generator",
 	"client_faults":         "it restricts the generator",
 	"workload.sessions":     "a retry without a session can be executed twice",
-	"max_events":            "only a rare scenario needs a higher limit",
 	"settle":                "the automatic bound is the strictest that is allowed",
 	"name":                  "it does not affect a run",
 	"description":           "it does not affect a run",
