@@ -56,6 +56,24 @@ func TestProcessorTimeUnderItsFloor(t *testing.T) {
 	golden.Printf(t, "%s%s", line(21), line(27))
 }
 
+// TestProcessorTimeKeepsColumns checks that the row of CPU time does not shift the other rows.
+func TestProcessorTimeKeepsColumns(t *testing.T) {
+	messages, _ := cost.Lookup("messages")
+	report := func(changes ...Change) string {
+		var b strings.Builder
+		(&Part{Scenario: new(Scenario), Changes: changes}).write(&b, Commands{})
+		return b.String()
+	}
+	simulated := Change{Metric: messages, Before: 10, Now: 9.1, HalfWidth: 0.12, Significant: true}
+	measured := Change{Metric: cpuMetric, Before: 1500, Now: 1000, HalfWidth: 150, Significant: true}
+	with := report(simulated, measured)
+	for line := range strings.Lines(report(simulated)) {
+		if !strings.Contains(with, line) {
+			t.Errorf("the report with CPU time lacks the line %q:%s", line, with)
+		}
+	}
+}
+
 // TestProcessorTime checks that a 50% slowdown is reported as a regression, but machine load and a
 // 5% slowdown are not.
 func TestProcessorTime(t *testing.T) {
