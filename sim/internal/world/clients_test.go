@@ -29,23 +29,23 @@ func TestRequestsToServersThatAreDown(t *testing.T) {
 		wantEnding(t, ending, record.Settled)
 		missed := records.of(record.Missed).where(func(r *record.Record) bool { return r.Text == test.why })
 		if len(missed) == 0 {
-			t.Fatalf("%v: nobody asked the server that was down", test.do)
+			t.Fatalf("%v: got no request to the server that was down, want some", test.do)
 		}
 		leads := records.of(record.BecameLeader)[1]
 		for _, m := range missed {
 			own := records.byClient(m.Client).where(func(r *record.Record) bool { return r.Operation == m.Operation })
-			returned, took := own.of(record.Returned).wantOne(t, "its end"), vtime.Duration(0)
+			returned, took := own.of(record.Returned).wantOne(t, "end of the request"), vtime.Duration(0)
 			took = returned.At.Sub(own.of(record.Invoked).wantOne(t, "the request").At)
 			if test.do == record.PowerLoss && (returned.Outcome != record.Unknown || took != vtime.Second) {
-				t.Errorf("%v: after %v it returned %+v, want unknown after 1 s", test.do, took, returned)
+				t.Errorf("%v: got %+v after %v, want the outcome unknown after 1s", test.do, returned, took)
 			}
 			if test.do == record.PowerLoss {
 				continue
 			}
-			again := own.of(record.Retried).wantOne(t, "another attempt")
+			again := own.of(record.Retried).wantOne(t, "retry")
 			if again.At != leads.At || again.Server != leads.Server || !returned.Outcome.Answered() {
-				t.Errorf("%v leads at %v; the client asks %v at %v, and then: %v",
-					leads.Server, leads.At, again.Server, again.At, returned.Outcome)
+				t.Errorf("got a retry to %v at %v with outcome %v, want a successful one to the new leader %v at %v",
+					again.Server, again.At, returned.Outcome, leads.Server, leads.At)
 			}
 		}
 	}
@@ -72,11 +72,12 @@ func TestAClientGivesUpAServerThatStaysDown(t *testing.T) {
 			rejected = rejected || r.Outcome == record.Rejected
 			invalid := r.Outcome.Answered() || route == client.KnownLeader && r.Outcome != record.Rejected
 			if invalid || r.At != invoked.At.Add(vtime.Second) {
-				t.Errorf("asked at %v, it returned %+v, want no answer after 1 s", invoked.At, r)
+				t.Errorf("request sent at %v: got %+v, want it to give up after 1s", invoked.At, r)
 			}
 		}
 		if gaveUp == 0 || !rejected {
-			t.Errorf("%d gave up; sure that nobody took the request: %v", gaveUp, rejected)
+			t.Errorf("got %d timeouts (some rejected: %v), want at least one that ends as rejected",
+				gaveUp, rejected)
 		}
 	}
 }
@@ -100,7 +101,9 @@ func TestACrashClosesConnections(t *testing.T) {
 			}
 		}
 		if do == record.Crash && closed < 50 || do == record.PowerLoss && closed > 0 || answered == 0 {
-			t.Errorf("%v: %d connections closed, %d answers were on their way", do, closed, answered)
+			t.Errorf("%v: got %d closed connections and %d responses in flight; "+
+				"want some responses, and 50 or more closed connections after a crash but none after a power loss",
+				do, closed, answered)
 		}
 	}
 }
@@ -115,14 +118,14 @@ func TestALeaderLearnsThatAnotherServerIsDown(t *testing.T) {
 	}{
 		{"crash", []fault.Fault{on(record.Crash, 2, 100*ms, 400*ms), on(record.Crash, 2, 700*ms, 0)}, 2},
 		{"power loss", []fault.Fault{on(record.PowerLoss, 2, 100*ms, 0)}, 0},
-		{"cut off", []fault.Fault{on(record.Isolate, 2, 100*ms, 0), on(record.Crash, 2, 100*ms, 0)}, 0},
+		{"isolated", []fault.Fault{on(record.Isolate, 2, 100*ms, 0), on(record.Crash, 2, 100*ms, 0)}, 0},
 	} {
 		config := defaultWorld(with(test.faults...), func(c *Config) {
 			c.Client.Requests, c.Client.ThinkTime = 100, constantly(ms)
 		})
 		records, _ := run(t, config, 1)
 		if got := len(records.of(record.Unreachable)); got != test.learns {
-			t.Errorf("%s: the leader learns %d times of a crash, want %d", test.name, got, test.learns)
+			t.Errorf("%s: got %d crash notifications, want %d", test.name, got, test.learns)
 		}
 	}
 }
@@ -138,7 +141,7 @@ func TestClientsWaitForALeader(t *testing.T) {
 		for number := uint32(1); number <= config.Clients; number++ {
 			first := records.byClient(number).of(record.Invoked)[0]
 			if first.At != leader.At || first.Server != leader.Server {
-				t.Fatalf("seed %d: client %d first asks %v at %v; %v leads since %v",
+				t.Fatalf("seed %d: client %d sent its first request to %v at %v, want %v at %v",
 					seed, number, first.Server, first.At, leader.Server, leader.At)
 			}
 		}
@@ -158,10 +161,12 @@ func TestARefusedClientAsksTheLeaderNext(t *testing.T) {
 	wantEnding(t, ending, record.Settled)
 	invoked, returned := records.of(record.Invoked), records.of(record.Returned)
 	if invoked[0].Server != 2 || returned[0].Outcome != record.Rejected {
-		t.Errorf("it asks %v first, and hears %v", invoked[0].Server, returned[0].Outcome)
+		t.Errorf("first request: got server %v and outcome %v, want n2 and a rejection",
+			invoked[0].Server, returned[0].Outcome)
 	}
 	if invoked[1].Server != 1 || returned[1].Outcome != record.KeyMissing {
-		t.Errorf("then it asks %v, and hears %v", invoked[1].Server, returned[1].Outcome)
+		t.Errorf("second request: got server %v and outcome %v, want n1 and a missing key",
+			invoked[1].Server, returned[1].Outcome)
 	}
 }
 
@@ -186,7 +191,8 @@ func TestClientsLearnOfTheNewLeader(t *testing.T) {
 				delete(leads, r.Server)
 			case record.Invoked:
 				if leads[r.Server] == 0 && len(leads) > 0 {
-					t.Fatalf("seed %d: at %v c%d asks %v, leaders are %v", seed, r.At, r.Client, r.Server, leads)
+					t.Fatalf("seed %d: at %v c%d sent a request to %v, want one of the leaders %v",
+						seed, r.At, r.Client, r.Server, leads)
 				}
 				for _, term := range leads {
 					if leads[r.Server] != 0 && leads[r.Server] < term {
@@ -198,7 +204,7 @@ func TestClientsLearnOfTheNewLeader(t *testing.T) {
 		}
 	}
 	if deposed < deeptest.Of(3, 10) {
-		t.Errorf("a leader that was deposed unawares is asked %d times", deposed)
+		t.Errorf("got %d requests to a deposed leader, want at least %d", deposed, deeptest.Of(3, 10))
 	}
 }
 
@@ -209,7 +215,8 @@ func TestClientsThinkBeforeTheyAsk(t *testing.T) {
 		last := vtime.Time(0)
 		for _, r := range records.byClient(number).of(record.Invoked, record.Returned) {
 			if thinkTime := r.At.Sub(last); r.Kind == record.Invoked && (thinkTime < 30*ms || thinkTime > 60*ms) {
-				t.Errorf("client %d thinks for %v before request %d", number, thinkTime, r.Operation)
+				t.Errorf("client %d: got a think time of %v before request %d, want 30ms to 60ms",
+					number, thinkTime, r.Operation)
 			}
 			last = r.At
 		}
@@ -225,8 +232,8 @@ func TestLostRequestsAndAnswersAreRecorded(t *testing.T) {
 	var requests, answers int
 	for _, m := range records.of(record.Missed) {
 		own := records.byClient(m.Client).where(func(r *record.Record) bool { return r.Operation == m.Operation })
-		if got := own.of(record.Returned).wantOne(t, "the end").Outcome; got != record.Unknown {
-			t.Errorf("request %d of client %d was lost, and returned %v", m.Operation, m.Client, got)
+		if got := own.of(record.Returned).wantOne(t, "end of the request").Outcome; got != record.Unknown {
+			t.Errorf("lost request %d of client %d: got outcome %v, want unknown", m.Operation, m.Client, got)
 		}
 		if len(own.of(record.Proposed, record.Refused)) == 0 {
 			requests++
@@ -235,7 +242,7 @@ func TestLostRequestsAndAnswersAreRecorded(t *testing.T) {
 		}
 	}
 	if requests < 5 || answers < 5 {
-		t.Errorf("%d requests and %d answers of 60 were lost, want a fifth", requests, answers)
+		t.Errorf("got %d lost requests and %d lost responses of 60, want at least 5 of each", requests, answers)
 	}
 }
 
@@ -252,7 +259,7 @@ func TestClientsLearnOfALeaderThatResumes(t *testing.T) {
 	wantEnding(t, ending, record.Settled)
 	for _, r := range records.of(record.Invoked)[:3] {
 		if r.At != instant(200*ms) || r.Server != 1 {
-			t.Errorf("a client first asks at %v: %+v", r.At, r)
+			t.Errorf("got a first request to %v at %v, want n1 at 200ms", r.Server, r.At)
 		}
 	}
 }

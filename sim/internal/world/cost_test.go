@@ -38,7 +38,7 @@ func TestALongerRunAllocatesNoMore(t *testing.T) {
 		})
 	}
 	if short, long := cost(1), cost(10); long > short+5 { // the runtime may add a few
-		t.Errorf("one second allocates %v times, ten seconds %v", short, long)
+		t.Errorf("got %v allocations in 1s and %v in 10s, want at most 5 more", short, long)
 	}
 }
 

@@ -44,11 +44,11 @@ func TestACrashAndItsEnds(t *testing.T) {
 	}{
 		{"for a while", []fault.Fault{on(record.Crash, 2, 100*ms, 50*ms)},
 			[]vtime.Duration{100 * ms}, []vtime.Duration{150 * ms}, []vtime.Duration{150 * ms}},
-		{"for ever", []fault.Fault{on(record.Crash, 2, 100*ms, 0)},
+		{"permanent", []fault.Fault{on(record.Crash, 2, 100*ms, 0)},
 			[]vtime.Duration{100 * ms}, nil, nil},
-		{"until its counterpart", []fault.Fault{on(record.Crash, 2, 100*ms, 0), restart},
+		{"until a restart", []fault.Fault{on(record.Crash, 2, 100*ms, 0), restart},
 			[]vtime.Duration{100 * ms}, []vtime.Duration{200 * ms}, []vtime.Duration{200 * ms}},
-		{"its counterpart was faster", []fault.Fault{on(record.Crash, 2, 100*ms, 500*ms), restart},
+		{"restart before it expires", []fault.Fault{on(record.Crash, 2, 100*ms, 500*ms), restart},
 			[]vtime.Duration{100 * ms}, []vtime.Duration{200 * ms}, []vtime.Duration{200 * ms}},
 		{"two that overlap", []fault.Fault{
 			on(record.Crash, 2, 100*ms, 200*ms), on(record.Crash, 2, 200*ms, 200*ms)},
@@ -64,9 +64,9 @@ func TestACrashAndItsEnds(t *testing.T) {
 			[]vtime.Duration{150 * ms, 350 * ms}},
 	} {
 		records, _ := run(t, defaultWorld(lasting(vtime.Second), with(test.faults...)), 1)
-		wantTimes(t, test.name+": it crashes", records.of(record.Crashed), test.crashed...)
-		wantTimes(t, test.name+": it restarts", records.of(record.Restarted), test.restarted...)
-		wantTimes(t, test.name+": the fault ends", records.of(record.FaultEnded), test.ending...)
+		wantTimes(t, test.name+": crashed", records.of(record.Crashed), test.crashed...)
+		wantTimes(t, test.name+": restarted", records.of(record.Restarted), test.restarted...)
+		wantTimes(t, test.name+": fault ended", records.of(record.FaultEnded), test.ending...)
 	}
 }
 
@@ -79,18 +79,18 @@ func TestFaultsThatFindTheirTarget(t *testing.T) {
 		began := records.of(record.FaultBegan)
 		leaders := records.between(0, vtime.Second).of(record.BecameLeader)
 		if leader := leaders[len(leaders)-1].Server; began[0].Server != leader {
-			t.Fatalf("seed %d: %v was struck, and %v led", seed, began[0].Server, leader)
+			t.Fatalf("seed %d: got target %v, want the leader %v", seed, began[0].Server, leader)
 		}
 		targets := raft.SetOf(began[0].Server, began[1].Server, began[2].Server)
 		if targets.Len() != 3 || targets.Has(raft.None) {
-			t.Fatalf("seed %d: three crashes strike %+v", seed, began)
+			t.Fatalf("seed %d: got faults %+v, want three different targets", seed, began)
 		}
 		for i, r := range records.of(record.Crashed) {
 			if r.Server != began[i].Server || r.Event != began[i].Event {
-				t.Fatalf("seed %d: %v crashed, the fault says %+v", seed, r.Server, began[i])
+				t.Fatalf("seed %d: %v crashed, want the target and event of %+v", seed, r.Server, began[i])
 			}
 		}
-		records.of(record.FaultEnded).wantOne(t, "the end of the third")
+		records.of(record.FaultEnded).wantOne(t, "end of the third fault")
 	}
 }
 
@@ -101,11 +101,11 @@ func TestAFaultWithoutATarget(t *testing.T) {
 	records, _ := run(t, defaultWorld(never, with(crashOf(fault.Leader, ms, vtime.Minute/2))), 1)
 	began := records.of(record.FaultBegan).wantOne(t, "the fault")
 	if began.Text != "crash leader: nobody to strike" || began.Server != raft.None || began.Number != 1 {
-		t.Errorf("it is recorded as %+v", began)
+		t.Errorf("got %+v, want fault 1 without a target", began)
 	}
-	records.of(record.Crashed, record.FaultEnded).wantNone(t, "nobody was struck")
+	records.of(record.Crashed, record.FaultEnded).wantNone(t, "fault without a target")
 	if end := lastRecord(records); end.Ending != record.Settled || end.At > instant(2*vtime.Second) {
-		t.Errorf("the run ended %+v", end)
+		t.Errorf("got last record %+v, want the run to settle within 2s", end)
 	}
 }
 
@@ -124,7 +124,7 @@ func TestFaultsAreRecorded(t *testing.T) {
 		got := records.of(record.FaultBegan, record.FaultEnded)[i]
 		got.Event = 0
 		if got != want {
-			t.Errorf("%+v, want %+v", got, want)
+			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
 }
@@ -156,19 +156,22 @@ func TestCutsKeepMessagesFromArriving(t *testing.T) {
 		back := func(r *record.Record) bool { return crosses(r, test.to, test.from) }
 		name := test.fault.String()
 
-		during.of(record.Delivered).where(there).wantNone(t, name+": what arrives")
+		during.of(record.Delivered).where(there).wantNone(t, name+": deliveries across the cut")
 		if came := during.of(record.Delivered).where(back); (len(came) == 0) != test.back {
-			t.Errorf("%s: %d messages come back", name, len(came))
+			t.Errorf("%s: got %d deliveries in the reverse direction, want that direction cut: %v",
+				name, len(came), test.back)
 		}
 		for _, r := range during.of(record.Lost) {
 			cut := there(&r) || test.back && back(&r)
 			if !cut || r.Text != network.LinkCut.String() {
-				t.Errorf("%s: %+v is lost", name, r)
+				t.Errorf("%s: got loss %+v, want losses only because of the cut", name, r)
 			}
 		}
 		for _, when := range []trace{records.between(0, begins), records.between(ends+50*ms, 2*vtime.Second)} {
 			if len(when.of(record.Delivered).where(there)) == 0 || len(when.of(record.Lost)) > 0 {
-				t.Errorf("%s: messages are lost before or after it", name)
+				t.Errorf("%s: got %d deliveries and %d losses before or after the cut, "+
+					"want some deliveries and no loss",
+					name, len(when.of(record.Delivered).where(there)), len(when.of(record.Lost)))
 			}
 		}
 	}
@@ -182,12 +185,12 @@ func TestACutStopsMessagesInFlight(t *testing.T) {
 	inFlight := records.of(record.Sent).between(40*ms+1, 60*ms).where(
 		func(r *record.Record) bool { return r.Server == 1 && r.Peer == 2 })
 	if len(inFlight) == 0 {
-		t.Fatal("nothing was on its way: the test tests nothing")
+		t.Fatal("setup: got no message in flight when the cut began, want some")
 	}
 	for _, sent := range inFlight {
 		lost := records.of(record.Lost).where(func(r *record.Record) bool {
 			return r.Server == 1 && r.Peer == 2 && r.Number == sent.Number
-		}).wantOne(t, "what was on its way")
+		}).wantOne(t, "loss of a message in flight")
 		if lost.At != sent.At.Add(20*ms) {
 			t.Errorf("sent at %v, lost at %v, want when it would arrive", sent.At, lost.At)
 		}
@@ -202,9 +205,9 @@ func TestMessagesOutliveACrashOfTheirReceiver(t *testing.T) {
 	came := records.of(record.Delivered).between(75*ms, 100*ms).where(
 		func(r *record.Record) bool { return r.Peer == 2 })
 	if len(came) == 0 {
-		t.Error("nothing arrives that was sent before the crash")
+		t.Error("got no delivery to n2 after its restart, want the messages sent before the crash")
 	}
-	records.of(record.Lost).wantNone(t, "nothing arrives in the 5 ms of the crash")
+	records.of(record.Lost).wantNone(t, "losses during the 5ms crash")
 }
 
 // TestMessagesOutliveACrashOfTheirSender checks that messages in flight are delivered after their
@@ -214,10 +217,10 @@ func TestMessagesOutliveACrashOfTheirSender(t *testing.T) {
 	for _, r := range records.of(record.Sent).where(func(r *record.Record) bool { return r.Server == 1 }) {
 		records.of(record.Delivered).where(func(d *record.Record) bool {
 			return d.Server == 1 && d.Peer == r.Peer && d.Number == r.Number
-		}).wantOne(t, "a message of the dead")
+		}).wantOne(t, "delivery from the crashed server")
 	}
 	if asked := records.of(record.Sent).where(func(r *record.Record) bool { return r.Server == 1 }); len(asked) != 4 {
-		t.Errorf("n1 sent %d messages, want its four requests for votes", len(asked))
+		t.Errorf("n1 sent %d messages, want 4 vote requests", len(asked))
 	}
 }
 
@@ -230,10 +233,11 @@ func TestASyncDoesNotOutliveACrash(t *testing.T) {
 			func(c *Config) { c.Server.Disk.LoseUnsynced = lose })
 		records, _ := run(t, config, 1)
 		own := records.where(func(r *record.Record) bool { return r.Server == 1 })
-		own.between(20*ms, 60*ms).of(record.Persisted).wantNone(t, "the news of the old sync")
+		own.between(20*ms, 60*ms).of(record.Persisted).wantNone(t, "completion of the sync from before the crash")
 		back := own.of(record.Restarted).wantOne(t, "the restart")
 		if voted := back.Peer == 1 && back.Term == 1; voted == lose {
-			t.Errorf("lose_unsynced %v, and it came back with %+v", lose, back)
+			t.Errorf("lose_unsynced %v: restarted with %+v, want the vote only if unsynced writes are kept",
+				lose, back)
 		}
 	}
 }

@@ -78,14 +78,15 @@ func TestPendingIsCounted(t *testing.T) {
 		for event := uint64(1); ending == 0; event += rapid.Uint64Range(1, longest).Draw(t, "stride") {
 			ending = used.RunUntil(afterEvent(event))
 			if got, want := used.pending(), countPending(&used); got != want {
-				t.Fatalf("after event %d %d are pending, want %d", event, got, want)
+				t.Fatalf("after event %d: pending() = %d, want %d", event, got, want)
 			}
 			waited += used.hosts.waiting + len(used.links.clogged)
 			most = max(most, used.pending())
 		}
 	})
 	if !testing.Short() && (waited == 0 || most < 50) {
-		t.Errorf("%d waited, at most %d were pending", waited, most)
+		t.Errorf("got %d waiting events and at most %d pending, want some waiting and at least 50 pending",
+			waited, most)
 	}
 }
 
@@ -111,11 +112,12 @@ func TestAWorldThatFloodsItselfEnds(t *testing.T) {
 		records, ending := runWithLimit(&used, config, 5, limit)
 		wantEnding(t, ending, record.Flooded)
 		if used.pending() <= limit || used.pending() > limit+100 || countPending(&used) != used.pending() {
-			t.Errorf("it ended with %d pending, want little more than %d", used.pending(), limit)
+			t.Errorf("run ended with %d pending (recount %d), want 1 to 100 more than %d",
+				used.pending(), countPending(&used), limit)
 		}
 		end := lastRecord(records)
 		if end.Kind != record.Finished || end.Text != ending.String() || end.Event < 10 {
-			t.Errorf("the last record is %+v", end)
+			t.Errorf("got last record %+v, want the ending %q at event 10 or later", end, ending)
 		}
 		wantSame(t, records[:len(records)-1], whole.through(end.Event))
 
@@ -126,7 +128,8 @@ func TestAWorldThatFloodsItselfEnds(t *testing.T) {
 			used.Reset(config, 5, func(*record.Record) {})
 			used.pendingMax = limit
 			if got, want := used.RunUntil(stop), stop.Event == end.Event; (got == record.Flooded) != want {
-				t.Errorf("stopped after event %d of %d: %v", stop.Event, end.Event, got)
+				t.Errorf("stop after event %d of %d: got ending %q, want flooded: %v",
+					stop.Event, end.Event, got, want)
 			}
 		}
 	}
@@ -144,7 +147,7 @@ func TestAResetDropsWhatAFloodNeeded(t *testing.T) {
 	kept := cap(c.links.clogged) + cap(c.hosts.byID[1].inbox) +
 		cap(c.clientEvents.used) + cap(c.clientEvents.free)
 	if kept > 0 {
-		t.Errorf("after the reset there is room for %d, want none", kept)
+		t.Errorf("got capacity %d after Reset, want 0", kept)
 	}
 }
 
@@ -153,7 +156,7 @@ func TestAResetDropsWhatAFloodNeeded(t *testing.T) {
 func TestAFloodIsBoundedAndForgotten(t *testing.T) {
 	deeptest.Only(t, "it takes several hundred MB")
 	if testing.Short() {
-		t.Skip("it takes some hundred MB")
+		t.Skip("it takes several hundred MB")
 	}
 	memory := func() uint64 {
 		runtime.GC()
@@ -170,7 +173,7 @@ func TestAFloodIsBoundedAndForgotten(t *testing.T) {
 	c.Reset(config, 1, func(*record.Record) {})
 	wantEnding(t, c.Run(), record.Flooded)
 	if n := c.pending(); n <= vtime.MaxPending || n > vtime.MaxPending+100 {
-		t.Errorf("%d are pending", n)
+		t.Errorf("got %d pending, want 1 to 100 more than %d", n, vtime.MaxPending)
 	}
 	full := memory() - before
 	if got := hashOf(&c, defaultWorld(withFaults), 3); got != want {
@@ -179,7 +182,8 @@ func TestAFloodIsBoundedAndForgotten(t *testing.T) {
 	left := int64(memory()) - int64(before)
 	t.Logf("%d MB when it ends, %d KB after the next run", full>>20, left>>10)
 	if full > 500<<20 || left > 8<<20 {
-		t.Errorf("%d MB when it ends, %d KB after the next run", full>>20, left>>10)
+		t.Errorf("got %d MB at the limit and %d KB after the next run, want at most 500 MB and 8 MB",
+			full>>20, left>>10)
 	}
 	runtime.KeepAlive(&c)
 }

@@ -26,8 +26,8 @@ func TestAServerThatIsToldToStandFollowsItsOwnRules(t *testing.T) {
 		does        record.Kind
 		leader      raft.ServerID
 	}{
-		{"all of Raft", true, true, record.BecamePreCandidate, 1},
-		{"loyal voters", false, true, record.BecameCandidate, raft.None},
+		{"PreVote and CheckQuorum", true, true, record.BecamePreCandidate, 1},
+		{"CheckQuorum only", false, true, record.BecameCandidate, raft.None},
 		{"Figure 2", false, false, record.BecameCandidate, 3},
 	} {
 		config := defaultWorld(noTraffic, with(on(record.Stand, 3, at, 0)), func(c *Config) {
@@ -37,7 +37,8 @@ func TestAServerThatIsToldToStandFollowsItsOwnRules(t *testing.T) {
 		records, _ := runIn(t, &c, config, 1)
 		election := records.of(test.does).between(at, at+1).wantOne(t, test.name)
 		if election.Server != 3 || c.cluster.leader() != test.leader {
-			t.Errorf("%s: %v stands, and in the end %v leads", test.name, election.Server, c.cluster.leader())
+			t.Errorf("%s: got candidate %v and final leader %v, want n3 and %v",
+				test.name, election.Server, c.cluster.leader(), test.leader)
 		}
 	}
 }
@@ -62,7 +63,8 @@ func TestAServerStandsWhenItIsToldTo(t *testing.T) {
 		records, _ := run(t, config, 1)
 		if election := records.of(record.BecameCandidate)[0]; election.Server != 2 ||
 			election.At != instant(at+test.after) {
-			t.Errorf("%s: %v stands at %v", test.name, election.Server, election.At)
+			t.Errorf("%s: %v started an election at %v, want n2 at %v",
+				test.name, election.Server, election.At, at+test.after)
 		}
 	}
 }

@@ -22,6 +22,6 @@ func TestOneSyncForAGroup(t *testing.T) {
 		return lastRecord(records).At.Sub(0)
 	}
 	if alone, together := took(false), took(true); together > alone/3 {
-		t.Errorf("400 requests take %v alone, %v in groups", alone, together)
+		t.Errorf("400 requests took %v with group commit, want at most a third of %v", together, alone)
 	}
 }

@@ -32,11 +32,12 @@ func TestGroupsShareTheFaultsOfTheirMachines(t *testing.T) {
 		records, _ := run(t, config, 1)
 		led := records.of(record.GroupsLed)
 		if len(led) != test.led {
-			t.Fatalf("%v: all have a leader %d times, want %d", test.fault.Do, len(led), test.led)
+			t.Fatalf("%v: all groups gained a leader %d times, want %d", test.fault.Do, len(led), test.led)
 		}
 		last := led[len(led)-1]
 		if last.Count != 300 || last.Bound > 1200*ms || test.led == 2 && last.Bound < 100*ms {
-			t.Errorf("%v: %d have a leader after %v", test.fault.Do, last.Count, last.Bound)
+			t.Errorf("%v: %d groups had a leader after %v, want 300 within 1.2s (and 100ms or more after a failover)",
+				test.fault.Do, last.Count, last.Bound)
 		}
 	}
 }
@@ -50,7 +51,8 @@ func TestQueuesGiveUp(t *testing.T) {
 		records, _ := run(t, config, 1)
 		late := records.of(record.Lost).where(func(r *record.Record) bool { return r.Text == frozen.LostInInbox })
 		if most := 20; limit == 0 && len(late) > 0 || limit > 0 && (len(late) < 10 || len(late) > most) {
-			t.Errorf("with a limit of %v %d messages are dropped", limit, len(late))
+			t.Errorf("limit %v: got %d dropped messages, want 0 without a limit and 10 to 20 with one",
+				limit, len(late))
 		}
 	}
 }
@@ -67,7 +69,7 @@ func TestOtherGroupsDelayHeartbeats(t *testing.T) {
 		config.Duration = 20 * vtime.Second
 		records, _ := run(t, config, 1)
 		if elections := len(records.of(record.BecameCandidate)); elections < test.least || elections > test.most {
-			t.Errorf("with %d others servers stand %d times, want %d to %d",
+			t.Errorf("%d other groups: got %d elections, want %d to %d",
 				test.count, elections, test.least, test.most)
 		}
 	}

@@ -23,6 +23,7 @@ func TestPerLineFavorsRareLines(t *testing.T) {
 		}
 	}
 	if rare < 70 || rare > 130 || common < 650 || common > 850 {
-		t.Errorf("the lines stall %d and %d times, want about 100 and 750", rare, common)
+		t.Errorf("got %d stalls of the rare line and %d of the common one, want about 100 and 750",
+			rare, common)
 	}
 }

@@ -69,10 +69,12 @@ func TestAllHeals(t *testing.T) {
 				healed := records.of(record.Healed).wantOne(t, "the healing")
 				if healed.Servers != raft.Servers(5) || healed.Success || healed.Bound != config.SettleBound() ||
 					healed.Text != "all that was wrong is over" {
-					t.Fatalf("it heals %+v", healed)
+					t.Fatalf("got %+v, want all 5 servers healed, none isolated, and the bound %v",
+						healed, config.SettleBound())
 				}
 				if c.Core() != raft.Servers(5) || c.faults.Affected(f.Do) != 0 {
-					t.Fatalf("%v: %v is left", f.String(), c.faults.Affected(f.Do))
+					t.Fatalf("%v: got healed servers %v and affected servers %v, want all and none",
+						f.String(), c.Core(), c.faults.Affected(f.Do))
 				}
 				wantConverged(t, &c)
 			}
@@ -90,13 +92,15 @@ func wantConverged(t *testing.T, c *World) {
 	for id := core.Next(raft.None); id != raft.None; id = core.Next(id) {
 		s := c.Server(id)
 		if s.State() != server.Running {
-			t.Fatalf("%v does not run", id)
+			t.Fatalf("%v is in state %v, want running", id, s.State())
 		}
 		if first == raft.None {
 			first = id
 		}
 		if s.Applied() != c.Server(first).Applied() || s.Store().Digest() != c.Server(first).Store().Digest() {
-			t.Fatalf("%v and %v differ", first, id)
+			t.Fatalf("%v applied %d entries with digest %x, want %d and %x like %v",
+				id, s.Applied(), s.Store().Digest(), c.Server(first).Applied(),
+				c.Server(first).Store().Digest(), first)
 		}
 		if s.Node().Role() == raft.Leader && (leader == raft.None ||
 			s.Node().Hard().CurrentTerm > c.Server(leader).Node().Hard().CurrentTerm) {
@@ -104,16 +108,17 @@ func wantConverged(t *testing.T, c *World) {
 		}
 	}
 	if leader == raft.None {
-		t.Fatal("nobody leads")
+		t.Fatal("got no leader among the healed servers, want one")
 	}
 	n := c.Server(leader).Node()
 	if n.CommitIndex() == 0 || n.Entry(n.CommitIndex()).Term != n.Hard().CurrentTerm {
-		t.Fatalf("%v leads, and has committed nothing of its term", leader)
+		t.Fatalf("leader %v has commit index %d, want a committed entry of its term %d",
+			leader, n.CommitIndex(), n.Hard().CurrentTerm)
 	}
 	for number := uint32(1); number <= c.config.Clients; number++ {
 		for _, lane := range c.Client(number).Lanes {
 			if lane.Open() != 0 {
-				t.Fatalf("client %d waits for %+v", number, lane.Request())
+				t.Fatalf("client %d still waits for %+v, want no open request", number, lane.Request())
 			}
 		}
 	}
@@ -139,28 +144,29 @@ func TestTheRestStaysAsItIs(t *testing.T) {
 		healed := records.of(record.Healed).wantOne(t, "the healing")
 		if healed.Servers != raft.SetOf(1, 2, 3) || !healed.Success ||
 			healed.Text != "healthy from now on: n1 n2 n3; cut off, as it is: n4 n5" {
-			t.Fatalf("it heals %+v", healed)
+			t.Fatalf("got %+v, want n1 to n3 healed and isolated from n4 and n5", healed)
 		}
 		if c.Server(4).State() != server.Down || c.Server(5).State() != server.Paused {
-			t.Fatalf("n4 is %v, n5 %v", c.Server(4).State(), c.Server(5).State())
+			t.Fatalf("n4 is in state %v and n5 in %v, want down and paused",
+				c.Server(4).State(), c.Server(5).State())
 		}
 		for i, want := range []bool{false, true, true, false, true, true, false, true, false} {
 			if c.Faults().IsActive(i) != want {
-				t.Errorf("%v in force: %v", c.Faults().Fault(i), !want)
+				t.Errorf("%v: IsActive() = %v, want %v", c.Faults().Fault(i), !want, want)
 			}
 		}
 		if slow := c.Faults().Targets(5); slow != raft.SetOf(4) {
-			t.Errorf("the disks of %v are slow", slow)
+			t.Errorf("got slow disks on %v, want only n4", slow)
 		}
 		for _, up := range c.Upcoming() {
 			if up.Kind == FaultBegins || up.Kind == FaultEnds {
-				t.Errorf("a fault is to begin or to end: %+v", up)
+				t.Errorf("got upcoming event %+v, want no fault to begin or end", up)
 			}
 		}
 		for from := raft.ServerID(1); from <= 5; from++ {
 			for to := raft.ServerID(1); to <= 5; to++ {
 				if from != to && c.IsCut(from, to) != (from <= 3 != (to <= 3)) {
-					t.Errorf("%v -> %v cut: %v", from, to, c.IsCut(from, to))
+					t.Errorf("IsCut(%v, %v) = %v, want %v", from, to, c.IsCut(from, to), !c.IsCut(from, to))
 				}
 			}
 		}
@@ -180,12 +186,12 @@ func TestTheRestIsReachedWhereItDisturbsNobody(t *testing.T) {
 			outside := from > 3 || to > 3
 			cut := outside && (from == 1 || to == 1) || from == 2 && to == 4 || from == 4 && to == 2
 			if from != to && c.IsCut(from, to) != cut {
-				t.Errorf("%v -> %v cut: %v", from, to, !cut)
+				t.Errorf("IsCut(%v, %v) = %v, want %v", from, to, !cut, cut)
 			}
 		}
 	}
 	if text := c.phase.healedText(c.cluster.members); text != "healthy from now on: n1 n2 n3; as it is: n4 n5" {
-		t.Errorf("it says %q", text)
+		t.Errorf("healedText() = %q, want n1 to n3 healed, and n4 and n5 not isolated", text)
 	}
 }
 
@@ -202,7 +208,7 @@ func TestTimeUnderAnOutsiderDoesNotCount(t *testing.T) {
 		// n1 is leader and is not among the healed servers.
 		runUntil(&c, config, 1, afterInstant(instant(500*ms)))
 		if c.cluster.leader() != 1 {
-			t.Fatal("n1 does not lead: the test tests nothing")
+			t.Fatalf("setup: got leader %v, want n1", c.cluster.leader())
 		}
 		c.phase.isolated, c.phase.accounted = test.cut, instant(500*ms)
 		c.phase.end = instant(500*ms + config.settleLimit())
@@ -211,11 +217,12 @@ func TestTimeUnderAnOutsiderDoesNotCount(t *testing.T) {
 		c.phase.awaitCoreLeader(began.Add(100*ms), &c.cluster) // the same interval must not count twice
 		want := began.Add(bound + 100*ms*test.want)
 		if c.phase.end != want {
-			t.Errorf("cut off: %v, it lasts until %v, want %v", test.cut, c.phase.end, want)
+			t.Errorf("isolated %v: the phase ends at %v, want %v", test.cut, c.phase.end, want)
 		}
 		c.phase.awaitCoreLeader(began.Add(10*bound), &c.cluster)
 		if want = began.Add(bound + bound*test.want); c.phase.end != want {
-			t.Errorf("cut off: %v, it lasts until %v at most, want %v", test.cut, c.phase.end, want)
+			t.Errorf("isolated %v: after the longest extension, the phase ends at %v, want %v",
+				test.cut, c.phase.end, want)
 		}
 	}
 }
@@ -249,11 +256,13 @@ func TestNoRequestBeginsInTheSecondPhase(t *testing.T) {
 			open += len(later.of(record.Returned))
 			retried += len(later.of(record.Retried))
 			if end := lastRecord(records); int(end.Count) != config.Requests()-len(returnsOf(records)) {
-				t.Fatalf("%s, seed %d: at the end %d are left", name, seed, end.Count)
+				t.Fatalf("%s, seed %d: got %d requests left, want %d",
+					name, seed, end.Count, config.Requests()-len(returnsOf(records)))
 			}
 		}
 		if open == 0 || defaultWorld(change).Client.Retry > 0 && retried == 0 {
-			t.Errorf("%s: %d requests were open, %d asked again", name, open, retried)
+			t.Errorf("%s: got %d completions and %d retries in the second phase, want some (retries only if enabled)",
+				name, open, retried)
 		}
 	}
 }
@@ -282,7 +291,7 @@ func TestARunThatSettlesHasNoSecondPhase(t *testing.T) {
 	wantEnding(t, ending, record.TimeUp)
 	records.of(record.Healed).wantNone(t, "without a second phase")
 	if at := lastRecord(records).At; at != instant(500*ms) {
-		t.Errorf("it ends at %v", at)
+		t.Errorf("run ended at %v, want 500ms", at)
 	}
 }
 
@@ -297,7 +306,7 @@ func TestAWorldThatIsStuck(t *testing.T) {
 	records, ending := run(t, config, 1)
 	wantEnding(t, ending, record.Stuck)
 	if end := lastRecord(records); end.At != instant(3500*ms) || end.Count != 300 {
-		t.Errorf("it ends %+v", end)
+		t.Errorf("run ended at %v with %d requests left, want 3.5s and 300", end.At, end.Count)
 	}
 }
 
@@ -321,11 +330,11 @@ func TestMessagesThatHadNotLeftAreLost(t *testing.T) {
 		case r.Kind == record.Lost && r.Text == frozen.LostAtHealing:
 			stuck++
 		case r.Kind == record.Delivered && sent[name] <= healed.At && r.At > healed.At.Add(10*ms):
-			t.Fatalf("sent at %v, it arrives at %v: %+v", sent[name], r.At, r)
+			t.Fatalf("message sent at %v arrived at %v, want within 10ms of healing: %+v", sent[name], r.At, r)
 		}
 	}
 	if stuck == 0 {
-		t.Error("nothing had to wait")
+		t.Error("got no message dropped at healing, want some")
 	}
 }
 
@@ -348,7 +357,7 @@ func TestNoFaultBeginsInTheSecondPhase(t *testing.T) {
 	wantEnding(t, ending, record.Mended)
 	for _, began := range records.of(record.FaultBegan) {
 		if began.At > instant(500*ms) || began.Number != 1 {
-			t.Errorf("it begins: %+v", began)
+			t.Errorf("got %+v, want only fault 1 to begin, before the second phase", began)
 		}
 	}
 }
@@ -361,10 +370,10 @@ func TestNoWriteGoesAstrayInTheSecondPhase(t *testing.T) {
 	records, ending := run(t, config, 1)
 	wantEnding(t, ending, record.Mended)
 	if len(records.of(record.FaultBegan)) != 2 {
-		t.Fatal("the faults have not struck")
+		t.Fatalf("setup: %d faults began, want 2", len(records.of(record.FaultBegan)))
 	}
 	if damaged := records.of(record.Damaged); len(damaged) > 0 {
-		t.Errorf("a write has gone astray: %+v", damaged)
+		t.Errorf("got disk damage %+v, want none", damaged)
 	}
 }
 
@@ -380,7 +389,7 @@ func TestTheCoreIsDrawn(t *testing.T) {
 			for seed := range uint64(seeds) {
 				drawn := config.Of(seed)
 				if drawn.Draws() || drawn.Of(seed+1).Heal != drawn.Heal {
-					t.Fatalf("%+v leaves something to chance", drawn.Heal)
+					t.Fatalf("got %+v, want a choice that no longer depends on the seed", drawn.Heal)
 				}
 				members := raft.Servers(servers)
 				if drawn.Heal.Kind == HealAll {
@@ -389,7 +398,8 @@ func TestTheCoreIsDrawn(t *testing.T) {
 				}
 				sizes[drawn.Heal.Core.Len()]++
 				if drawn.Heal.Kind != HealNamed || drawn.Heal.Core&^members != 0 || kind < HealCore {
-					t.Fatalf("%d servers, %v: %+v heals", servers, kind, drawn.Heal)
+					t.Fatalf("%d servers, %v: got %+v, want all servers, or named members if the kind allows a subset",
+						servers, kind, drawn.Heal)
 				}
 				for id := raft.ServerID(1); int(id) <= servers; id++ {
 					if !drawn.Heal.Core.Has(id) {
@@ -400,23 +410,26 @@ func TestTheCoreIsDrawn(t *testing.T) {
 			least := servers/2 + 1
 			for size := range sizes {
 				if size < least {
-					t.Errorf("%d servers, %v: %d heal", servers, kind, size)
+					t.Errorf("%d servers, %v: %d servers heal, want at least %d", servers, kind, size, least)
 				}
 			}
 			if kind < HealCore || servers < 3 {
 				continue
 			}
 			if all := sizes[servers]; (kind == HealCore) != (all == 0) || all > seeds*6/10 {
-				t.Errorf("%d servers, %v: all heal %d times", servers, kind, all)
+				t.Errorf("%d servers, %v: all heal in %d seeds, want 0 for HealCore and otherwise 1 to %d",
+					servers, kind, all, seeds*6/10)
 			}
 			for size := least; size < servers; size++ {
 				if sizes[size] < seeds/(4*servers) {
-					t.Errorf("%d servers, %v: %d heal %d times", servers, kind, size, sizes[size])
+					t.Errorf("%d servers, %v: %d servers heal in %d seeds, want at least %d",
+						servers, kind, size, sizes[size], seeds/(4*servers))
 				}
 			}
 			for id := raft.ServerID(1); int(id) <= servers; id++ {
 				if outside[id] < seeds/20 {
-					t.Errorf("%d servers, %v: %v is left out %d times", servers, kind, id, outside[id])
+					t.Errorf("%d servers, %v: %v is left out in %d seeds, want at least %d",
+						servers, kind, id, outside[id], seeds/20)
 				}
 			}
 		}
@@ -447,7 +460,7 @@ func TestLinksThatAreBadByThemselvesHeal(t *testing.T) {
 				sent[key] = r.At
 			case r.Kind == record.Delivered && known:
 				if took := r.At.Sub(at); took < 2*ms || took > 9*ms {
-					t.Fatalf("a message takes %v", took)
+					t.Fatalf("got a latency of %v after healing, want 2ms to 9ms", took)
 				}
 				delete(sent, key)
 			}

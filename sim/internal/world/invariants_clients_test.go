@@ -50,28 +50,28 @@ func (w *simChecker) observeClient(r *record.Record) {
 		return
 	}
 	if r.Operation == 0 || int(r.Operation) > len(c.requests) {
-		w.fail(r, "something is of a request that nobody made")
+		w.fail(r, "record refers to a request that was never invoked")
 	}
 	q := c.requests[r.Operation-1]
 	switch r.Kind {
 	case record.Retried:
 		if q.invoked.Index == 0 && q.invoked.Action != record.OpenSession && !q.refused {
-			w.fail(r, "a client asks twice for what may have been done")
+			w.fail(r, "client without a session retried a request that may have run")
 		}
 		if q.returned || int(r.Number) != q.attempts+1 || r.At.Sub(q.lastSent) < w.config.Client.Retry {
-			w.fail(r, "a client asks again too soon, or too late")
+			w.fail(r, "client retried too soon, out of order, or after the request returned")
 		}
 		q.attempts, q.lastSent, q.refused = q.attempts+1, r.At, false
 	case record.Missed:
 		q.refused = q.refused || r.Text == record.ConnectionRefused
 	case record.Proposed, record.Refused:
 		if q.arrived++; q.arrived > q.attempts*w.clientCopies() {
-			w.fail(r, "a request arrived too often")
+			w.fail(r, "request was delivered more often than it was sent or duplicated")
 		}
 		// A server that blocks on a sync may reject an earlier arrival only after the sync.
 		waited := r.Kind == record.Refused && w.config.Server.SyncsBlock
 		if q.inFlight--; q.returned && q.inFlight < 0 && !waited {
-			w.fail(r, "a request arrived that was not to come any more")
+			w.fail(r, "request was delivered after it returned with no copy in flight")
 		}
 		if r.Kind == record.Proposed {
 			q.proposed = append(q.proposed, *r)
@@ -97,19 +97,19 @@ func (w *simChecker) observeInvoked(c *clientModel, r *record.Record) {
 		lanes = int(w.config.Client.LanesMax)
 	}
 	if c.open++; c.open > lanes || int(r.Operation) != len(c.requests)+1 {
-		w.fail(r, "a client asks before it was answered")
+		w.fail(r, "client invoked a request out of order or without a free lane")
 	}
 	c.requests = append(c.requests, &requestModel{invoked: *r, lastSent: r.At, attempts: 1})
 	needs := w.config.Client.Retry > 0 && r.Action != record.OpenSession
 	if needs != (r.Index != 0) {
-		w.fail(r, "a request is in no session, or in one without need")
+		w.fail(r, "request lacks a required session or has an unneeded one")
 	}
 	if !needs {
 		return
 	}
 	s := c.sessions[r.Index]
 	if s == nil || s.open || r.Number <= s.sequence {
-		w.fail(r, "a client uses a session that it does not have, or that is in use")
+		w.fail(r, "session is unknown or busy, or reuses a sequence number")
 	}
 	s.open, s.sequence = true, r.Number
 }
@@ -119,14 +119,14 @@ func (w *simChecker) observeAnswered(q *requestModel, r *record.Record) {
 		return o.Index == r.Index && o.EntryTerm == r.EntryTerm && o.Server == r.Server
 	}
 	if !slices.ContainsFunc(q.proposed, same) || slices.ContainsFunc(q.answered, same) {
-		w.fail(r, "an answer is not that of its entry")
+		w.fail(r, "response matches no proposed entry or is repeated")
 	}
 	q.answered = append(q.answered, *r)
 }
 
 func (w *simChecker) observeReturned(c *clientModel, q *requestModel, r *record.Record) {
 	if q.returned || r.Digest != q.invoked.Digest {
-		w.fail(r, "a request returned that is not open")
+		w.fail(r, "request returned twice or with a different command")
 	}
 	q.returned, q.inFlight = true, int(r.Count)
 	c.open--
@@ -141,13 +141,13 @@ func (w *simChecker) observeReturned(c *clientModel, q *requestModel, r *record.
 			a.EntryTerm == r.EntryTerm && a.Server == r.Server
 	})
 	if r.Index != 0 && r.Outcome != record.Unknown && !answered {
-		w.fail(r, "a client knows what nobody told it")
+		w.fail(r, "client returned a result that no server sent")
 	}
 	if r.Outcome.Answered() && r.Index == 0 {
-		w.fail(r, "a client knows what comes of no entry")
+		w.fail(r, "client returned a result without a log index")
 	}
 	if r.Outcome.NotDone() && r.Index != 0 && (q.attempts > 1 || len(q.proposed) > 1) {
-		w.fail(r, "a client is sure that what may have been done was not")
+		w.fail(r, "client reported no effect for a request that may have run")
 	}
 	w.observeTimeouts(q, r)
 }
@@ -157,11 +157,11 @@ func (w *simChecker) observeTimeouts(q *requestModel, r *record.Record) {
 	mayAbandon := w.config.Client.Route == client.Challenge && r.Client <= client.Challengers
 	client := &w.config.Client
 	if r.Text != "" && (w.servers[r.Server].lost < q.lastSent || r.Outcome != record.Unknown) {
-		w.fail(r, "a connection closes, but the server has lost nothing")
+		w.fail(r, "connection closed without a crash or truncation, or with a known outcome")
 	}
 	if client.Retry == 0 && r.Text == "" {
 		if waited > client.Timeout || r.Outcome == record.Unknown && waited < client.Timeout && !mayAbandon {
-			w.fail(r, "a client waited too long, or not long enough")
+			w.fail(r, "client waited past its timeout or timed out early")
 		}
 	}
 	if client.Retry == 0 {
@@ -170,12 +170,12 @@ func (w *simChecker) observeTimeouts(q *requestModel, r *record.Record) {
 	gaveUp := r.Index == 0 && (r.Outcome == record.Unknown || r.Outcome == record.Rejected)
 	opens := q.invoked.Action == record.OpenSession
 	if gaveUp && (opens || client.GiveUp == 0 || waited != client.GiveUp) {
-		w.fail(r, "a client gave up too soon, or too late")
+		w.fail(r, "client gave up at a time other than GiveUp")
 	}
 	if client.GiveUp > 0 && !opens && waited > client.GiveUp {
-		w.fail(r, "a client did not give up")
+		w.fail(r, "client waited longer than GiveUp")
 	}
 	if r.Outcome == record.Rejected && len(q.proposed) > 0 {
-		w.fail(r, "a client is sure of a refusal, but an entry was made")
+		w.fail(r, "client reported a rejection of a request that was proposed")
 	}
 }

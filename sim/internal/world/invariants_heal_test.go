@@ -39,7 +39,7 @@ func (w *simChecker) observeHealed(r *record.Record) {
 		minority := !h.changed && r.Servers.Len() <= w.config.Servers/2
 		isExtension := r.Ending == record.Settled && r.At.Sub(0) < w.config.Duration
 		if h.Kind != 0 || r.At.Sub(0) != w.config.Duration && !isExtension || r.Servers == 0 || minority {
-			w.fail(r, "the second phase begins twice, at another time, or for a minority")
+			w.fail(r, "second phase began twice, at the wrong time, or for a minority")
 		}
 		h.Record = *r
 	case record.ChangeAsked:
@@ -68,17 +68,17 @@ func (w *simChecker) observeHealed(r *record.Record) {
 	switch r.Kind {
 	case record.Invoked, record.FaultBegan, record.Crashed, record.Paused:
 		if r.Text == "" || r.Kind != record.Crashed {
-			w.fail(r, "it begins in the second phase")
+			w.fail(r, "request or fault began in the second phase")
 		}
 	case record.Retired:
 		h.retired = r.Event
 	case record.FaultEnded:
 		if r.Event != h.Event && r.Event != h.retired && !r.Verb.ChangesMembership() {
-			w.fail(r, "it ends by itself in the second phase")
+			w.fail(r, "fault expired in the second phase")
 		}
 	case record.Restarted, record.Resumed:
 		if !h.Servers.Has(r.Server) || r.Event != h.Event && !h.failing.Has(r.Server) {
-			w.fail(r, "it comes back that is to stay as it was, or later than it is to")
+			w.fail(r, "unhealed server recovered, or healed server recovered late")
 		}
 	case record.Lost:
 		if within && lost {
@@ -86,16 +86,16 @@ func (w *simChecker) observeHealed(r *record.Record) {
 		}
 	case record.Missed:
 		if h.Servers.Has(r.Server) && !h.failing.Has(r.Server) {
-			w.fail(r, "a healed server misses a client's message, or a client its answer")
+			w.fail(r, "request to or response from a healed server was lost")
 		}
 	case record.Delivered:
 		// A message that arrived before the second phase may still be in an inbox.
 		if across && h.Success && !h.isOld(&w.messages[messageKey{r.Server, r.Peer, r.Number}].sent) {
-			w.fail(r, "a message comes through that is to be cut off")
+			w.fail(r, "message crossed the partition around the healed servers")
 		}
 	case record.Finished:
 		if unhealthy := (h.down&^h.failing | h.paused) & h.Servers; unhealthy != 0 {
-			w.fail(r, "a server is not well that has healed")
+			w.fail(r, "healed server is down or paused at the end")
 		}
 	}
 }

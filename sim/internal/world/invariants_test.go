@@ -60,10 +60,10 @@ func (w *simChecker) fail(r *record.Record, what string) {
 func (w *simChecker) observe(r *record.Record) {
 	w.t.Helper()
 	if r.Event < w.last.Event || r.At < w.last.At || w.last.Kind == record.Finished {
-		w.fail(r, "time goes back, or on after the end")
+		w.fail(r, "record is out of order or follows the end of the run")
 	}
 	if r.Event == w.last.Event && r.At != w.last.At {
-		w.fail(r, "an event has two times")
+		w.fail(r, "records of one event have different times")
 	}
 	w.last = *r
 	if r.Kind == record.FaultBegan && r.Verb == record.Reinstall {
@@ -74,7 +74,7 @@ func (w *simChecker) observe(r *record.Record) {
 	}
 	s := &w.servers[r.Server]
 	if actionKinds[r.Kind] && !s.running {
-		w.fail(r, "a server acts that does not run")
+		w.fail(r, "server acted while down or paused")
 	}
 	w.observeLifecycle(s, r)
 	w.observeDisk(s, r)
@@ -127,12 +127,12 @@ func (w *simChecker) observeLifecycle(s *serverModel, r *record.Record) {
 	switch r.Kind {
 	case record.Started, record.Resumed, record.Restarted:
 		if s.running {
-			w.fail(r, "a server starts that runs")
+			w.fail(r, "server started while already running")
 		}
 		s.running = true
 	case record.Paused:
 		if !s.running {
-			w.fail(r, "a server pauses that does not run")
+			w.fail(r, "server paused while not running")
 		}
 		s.running = false
 	case record.Crashed:
@@ -145,7 +145,7 @@ func (w *simChecker) observeLifecycle(s *serverModel, r *record.Record) {
 
 func (w *simChecker) observeDisk(s *serverModel, r *record.Record) {
 	if s.toRecover > 0 && r.Kind != record.Recovered {
-		w.fail(r, "a restart tells less than the whole log")
+		w.fail(r, "restart recorded only part of the recovered log")
 	}
 	switch r.Kind {
 	case record.Truncated:
@@ -164,7 +164,7 @@ func (w *simChecker) observeDisk(s *serverModel, r *record.Record) {
 	case record.LogLost:
 		s.logLost = true
 		if !s.damaged {
-			w.fail(r, "a disk has lost something to which nothing has happened")
+			w.fail(r, "undamaged disk lost part of its log")
 		}
 	case record.Restarted:
 		s.recovered = diskState{hard: raft.HardState{CurrentTerm: r.Term, VotedFor: r.Peer}}
@@ -179,7 +179,7 @@ func (w *simChecker) observeDisk(s *serverModel, r *record.Record) {
 
 func (w *simChecker) observeWrite(s *serverModel, r *record.Record) {
 	if s.written++; r.Number != s.written {
-		w.fail(r, "a write has another's number")
+		w.fail(r, "write number is out of sequence")
 	}
 	write := diskWrite{number: r.Number, from: r.Index}
 	write.hard = raft.HardState{CurrentTerm: r.Term, VotedFor: r.Peer}
@@ -194,7 +194,7 @@ func (w *simChecker) observeWrite(s *serverModel, r *record.Record) {
 
 func (w *simChecker) observePersisted(s *serverModel, r *record.Record) {
 	if r.Number <= s.known || r.Number > s.written {
-		w.fail(r, "old news, or news of what was never written")
+		w.fail(r, "persisted write was already durable or never issued")
 	}
 	s.known = r.Number
 	for len(s.writes) > 0 && s.writes[0].number <= r.Number {
@@ -204,7 +204,7 @@ func (w *simChecker) observePersisted(s *serverModel, r *record.Record) {
 	last := raft.Index(len(s.durable.terms))
 	hard := raft.HardState{CurrentTerm: r.Term, VotedFor: r.Peer}
 	if s.durable.hard != hard || r.Index != last || last > 0 && s.durable.terms[last-1] != r.EntryTerm {
-		w.fail(r, "the disk holds something else")
+		w.fail(r, "persisted state differs from the synced writes")
 	}
 }
 
@@ -235,7 +235,7 @@ func (w *simChecker) observeRecovered(s *serverModel, r *record.Record) {
 	}
 	for !s.recoveredDurable() {
 		if len(s.writes) == 0 {
-			w.fail(r, "a disk gave back what it did not hold")
+			w.fail(r, "recovered state matches no prefix of the writes")
 		}
 		s.makeDurable(&s.writes[0])
 		s.writes = s.writes[1:]
@@ -270,11 +270,11 @@ func (w *simChecker) observeMessage(s *serverModel, r *record.Record) {
 	case record.Sent:
 		link := [2]raft.ServerID{r.Server, r.Peer}
 		if w.links[link]++; w.links[link] != r.Number {
-			w.fail(r, "a message has another's number")
+			w.fail(r, "message number is out of sequence")
 		}
 		w.messages[key] = &messageModel{sent: *r}
 		if !s.keeps(r) {
-			w.fail(r, "a promise left before it was durable")
+			w.fail(r, "message was sent before the state that it depends on was durable")
 		}
 	case record.Lost, record.Delivered, record.Retransmitted:
 		msg := w.messages[key]
@@ -284,7 +284,7 @@ func (w *simChecker) observeMessage(s *serverModel, r *record.Record) {
 		if r.Kind != record.Retransmitted {
 			w.observeArrival(msg, r)
 		} else if msg.arrivals--; msg.arrivals < 0 {
-			w.fail(r, "a message is sent again that was not lost")
+			w.fail(r, "message was retransmitted without being lost")
 		}
 	}
 }
@@ -298,13 +298,13 @@ func (w *simChecker) observeArrival(msg *messageModel, r *record.Record) {
 		copies = 2
 	}
 	if msg.arrivals++; msg.arrivals > copies {
-		w.fail(r, "a message came too often")
+		w.fail(r, "message was delivered or lost more often than it was sent or duplicated")
 	}
 	if r.Kind == record.Lost {
 		return
 	}
 	if !w.servers[r.Peer].running {
-		w.fail(r, "a message came to a server that does not run")
+		w.fail(r, "message was delivered to a server that is down or paused")
 	}
 	least, _ := net.Latency.Bounds()
 	for _, d := range net.Differences {
@@ -313,11 +313,11 @@ func (w *simChecker) observeArrival(msg *messageModel, r *record.Record) {
 		}
 	}
 	if r.At.Sub(msg.sent.At) < vtime.Duration(least) {
-		w.fail(r, "a message was too fast")
+		w.fail(r, "message arrived sooner than the minimum latency")
 	}
 	link := [2]raft.ServerID{r.Server, r.Peer}
 	if net.FIFO && len(net.Differences) == 0 && r.Number < w.arrived[link] && !w.healed.isOld(&msg.sent) {
-		w.fail(r, "a message was overtaken")
+		w.fail(r, "FIFO link reordered a message")
 	}
 	w.arrived[link] = r.Number
 }
@@ -355,7 +355,7 @@ func (w *simChecker) observeApplied(r *record.Record) {
 	switch r.Kind {
 	case record.Committed:
 		if r.Index <= s.commit {
-			w.fail(r, "a commit index went back")
+			w.fail(r, "commit index did not increase")
 		}
 		s.commit = r.Index
 	case record.Applied:

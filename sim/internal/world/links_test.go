@@ -105,7 +105,8 @@ func TestLatencyDependsOnTheRegions(t *testing.T) {
 		}
 	}
 	if len(pairs) != 20 || clientMessages < 300 {
-		t.Errorf("%d of 20 links carry something, of clients come %d messages", len(pairs), clientMessages)
+		t.Errorf("got %d links used and %d client messages, want 20 and at least 300",
+			len(pairs), clientMessages)
 	}
 }
 
@@ -141,13 +142,13 @@ func TestABottleneckMakesMessagesQueue(t *testing.T) {
 		}
 	}
 	if late < 50 {
-		t.Errorf("only %d of %d messages queue for long", late, len(trips))
+		t.Errorf("%d of %d messages took over 100ms, want at least 50", late, len(trips))
 	}
 	// In three seconds, a link carries 12,000 bytes, which is 120 of the 150 heartbeats.
 	if n := len(records.of(record.Delivered).where(func(r *record.Record) bool {
 		return r.Server == 1 && r.Peer == 2
 	})); n < 110 || n > 120 {
-		t.Errorf("%d messages got through from n1 to n2", n)
+		t.Errorf("got %d deliveries from n1 to n2, want 110 to 120", n)
 	}
 }
 
@@ -171,7 +172,8 @@ func TestMessagesKeepTheirOrderWhereLinksDo(t *testing.T) {
 			}
 		}
 		if fifo && overtaken > 0 || !fifo && overtaken < 100 {
-			t.Errorf("fifo %v: %d messages were overtaken", fifo, overtaken)
+			t.Errorf("fifo %v: got %d reordered messages, want 0 with FIFO and at least 100 without",
+				fifo, overtaken)
 		}
 	}
 }
@@ -181,14 +183,14 @@ func TestMessageSizes(t *testing.T) {
 	request := clientEvent{kind: RequestArrives, request: server.Request{Command: "1234567"}}
 	answer := clientEvent{kind: ResponseArrives, request: request.request, value: "abc"}
 	for what, weights := range map[string][2]uint64{
-		"no message":          {messageBytes(&raft.Message{}), 100},
-		"one of three":        {messageBytes(&m), 100 + 3*20 + 6},
-		"a request":           {request.bytes(), 107},
-		"an answer":           {answer.bytes(), 103},
-		"one without a value": {(&clientEvent{kind: ResponseArrives}).bytes(), 100},
+		"empty message":     {messageBytes(&raft.Message{}), 100},
+		"three entries":     {messageBytes(&m), 100 + 3*20 + 6},
+		"a request":         {request.bytes(), 107},
+		"a response":        {answer.bytes(), 103},
+		"an empty response": {(&clientEvent{kind: ResponseArrives}).bytes(), 100},
 	} {
 		if weights[0] != weights[1] {
-			t.Errorf("%s weighs %d bytes, want %d", what, weights[0], weights[1])
+			t.Errorf("%s: got %d bytes, want %d", what, weights[0], weights[1])
 		}
 	}
 }
@@ -213,7 +215,7 @@ func TestClientsQueueToo(t *testing.T) {
 		}
 		// A request consists of a 100-byte header and a command of at most 100 bytes.
 		if took := r.At.Sub(invoked.At); took < 101*ms || took > 201*ms {
-			t.Errorf("a request takes %v to arrive", took)
+			t.Errorf("request arrived after %v, want 101ms to 201ms", took)
 		}
 	}
 	if len(records.of(record.Proposed)) != 5 {

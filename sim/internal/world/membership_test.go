@@ -20,9 +20,9 @@ func TestAVoteIsTakenAndGivenBack(t *testing.T) {
 		faults []fault.Fault
 		want   raft.Membership
 	}{
-		"taken":              {[]fault.Fault{demoted(500 * ms)}, others},
-		"given back":         {[]fault.Fault{demoted(500 * ms), promoted(vtime.Second)}, all},
-		"given back at once": {[]fault.Fault{demoted(500 * ms), promoted(501 * ms)}, all},
+		"demoted":                {[]fault.Fault{demoted(500 * ms)}, others},
+		"promoted again":         {[]fault.Fault{demoted(500 * ms), promoted(vtime.Second)}, all},
+		"promoted again at once": {[]fault.Fault{demoted(500 * ms), promoted(501 * ms)}, all},
 	} {
 		t.Run(name, func(t *testing.T) {
 			records, _ := run(t, defaultWorld(with(c.faults...), lasting(3*vtime.Second)), 1)
@@ -50,8 +50,8 @@ func TestAServerThatIsToLeaveDoesNotJoinAgain(t *testing.T) {
 		faults []fault.Fault
 		votes  bool
 	}{
-		"promoted":                {[]fault.Fault{promoted}, true},
-		"asked out, and promoted": {[]fault.Fault{removed, promoted}, false},
+		"promoted":               {[]fault.Fault{promoted}, true},
+		"removed, then promoted": {[]fault.Fault{removed, promoted}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := defaultWorld(with(joins), with(c.faults...), lasting(3*vtime.Second))
@@ -61,7 +61,7 @@ func TestAServerThatIsToLeaveDoesNotJoinAgain(t *testing.T) {
 				votes = votes || r.Membership.Voters.Has(joiner)
 			}
 			if votes != c.votes {
-				t.Errorf("n6 has a vote: %v, want %v", votes, c.votes)
+				t.Errorf("n6 is a voter: got %v, want %v", votes, c.votes)
 			}
 		})
 	}
@@ -78,6 +78,7 @@ func TestWhoHasNotHealedGetsNoVoteThatIsNeeded(t *testing.T) {
 	wanted := w.membership.changes[len(w.membership.changes)-1]
 	w.membership.advance(w.cluster.leader(), wanted.fault)
 	if now := w.cluster.configuration(); wanted.joins != 3 || now.Voters.Has(3) {
-		t.Errorf("%v; now %v", &wanted, now)
+		t.Errorf("got last change %v and membership %v, want the promotion of n3 requested but not applied",
+			&wanted, now)
 	}
 }

@@ -31,7 +31,7 @@ func TestAPausedServerDoesNothing(t *testing.T) {
 	records, _ := run(t, pausedWorld(2), 1)
 	records.atServer(2).between(pausedAt, resumedAt).wantNone(t, "during the pause")
 	if before := records.atServer(2).between(0, pausedAt); len(before) < 5 {
-		t.Errorf("n2 does little before: %v", before.kinds())
+		t.Errorf("n2 has %d records before the pause (%v), want at least 5", len(before), before.kinds())
 	}
 	for _, test := range []struct {
 		kind record.Kind
@@ -60,7 +60,7 @@ func TestAResumedServerCatchesUp(t *testing.T) {
 	wantPrefix(t, now.kinds(), record.TimerFired, record.BecameCandidate, record.Written,
 		record.Held, record.Delivered)
 	if timer := raft.Timer(now[0].Number); timer != raft.ElectionTimer {
-		t.Errorf("the %v timer fired, want the election's", timer)
+		t.Errorf("the %v timer fired, want the election timer", timer)
 	}
 	var arrived []uint64
 	for _, r := range now.of(record.Delivered) {
@@ -71,14 +71,14 @@ func TestAResumedServerCatchesUp(t *testing.T) {
 		want = append(want, r.Number)
 	}
 	if !slices.Equal(arrived, want) {
-		t.Errorf("messages %v came at once, want %v", arrived, want)
+		t.Errorf("got messages %v on resuming, want %v", arrived, want)
 	}
 }
 
 func wantPrefix(t *testing.T, got []record.Kind, want ...record.Kind) {
 	t.Helper()
 	if len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
-		t.Fatalf("it did %v, want first %v", got, want)
+		t.Fatalf("got records %v, want the prefix %v", got, want)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestAnInboxIsHandledInTheOrderOfArrival(t *testing.T) {
 		mixed = mixed || len(senders) > 6
 	}
 	if !mixed {
-		t.Error("the messages of the others never mix: they came link by link")
+		t.Error("got messages grouped by sender in all seeds, want them interleaved in some")
 	}
 }
 
@@ -119,14 +119,16 @@ func resumedWith(t *testing.T, c *World, config *Config, seed uint64) trace {
 	})
 	c.Run()
 	if len(delivered) < len(inbox) || len(inbox) == 0 {
-		t.Fatalf("seed %d: %d of %d messages were delivered", seed, len(delivered), len(inbox))
+		t.Fatalf("seed %d: got %d deliveries from an inbox of %d, want a nonempty inbox delivered in full",
+			seed, len(delivered), len(inbox))
 	}
 	if !slices.IsSortedFunc(inbox, func(a, b vtime.Event) int { return int(a.At - b.At) }) {
 		t.Fatalf("seed %d: the inbox is not in the order of arrival", seed)
 	}
 	for i, event := range inbox {
 		if delivered[i].Number != event.Ordinal()/maxCopies {
-			t.Fatalf("seed %d: message %d of the inbox is not the next to come", seed, i+1)
+			t.Fatalf("seed %d: delivery %d has message number %d, want %d",
+				seed, i+1, delivered[i].Number, event.Ordinal()/maxCopies)
 		}
 	}
 	return delivered
@@ -150,7 +152,7 @@ func TestNewsOfTheDiskComesBetweenTimersAndMessages(t *testing.T) {
 		record.Persisted, record.Sent, record.Delivered)
 	granted := own.of(record.Sent)[0]
 	if granted.Message != raft.RequestVoteResponse || !granted.Success || granted.Term != 1 {
-		t.Errorf("the first to leave is %+v, want the vote of term 1", granted)
+		t.Errorf("got first message %+v, want the granted vote of term 1", granted)
 	}
 }
 
@@ -167,11 +169,11 @@ func TestAShortPauseChangesNoTimer(t *testing.T) {
 	}
 	for i := 1; i < len(beats); i++ {
 		if beats[i].Sub(beats[i-1]) != 50*ms {
-			t.Fatalf("heartbeats at %v and %v", beats[i-1], beats[i])
+			t.Fatalf("got heartbeats at %v and %v, want them 50ms apart", beats[i-1], beats[i])
 		}
 	}
 	if len(beats) < 18 {
-		t.Errorf("%d heartbeats in a second", len(beats))
+		t.Errorf("got %d heartbeats in 1s, want at least 18", len(beats))
 	}
 }
 
@@ -188,7 +190,7 @@ func TestACrashOfAPausedServerEmptiesItsInbox(t *testing.T) {
 	}
 	for _, r := range lost {
 		if r.Text != frozen.LostServerDown || r.Peer != 2 {
-			t.Errorf("lost in the crash: %+v", r)
+			t.Errorf("got %+v, want a message to n2 lost because n2 is down", r)
 		}
 	}
 	// n2 restarts while the pause is still active, and later handles only messages that arrived
@@ -200,8 +202,8 @@ func TestACrashOfAPausedServerEmptiesItsInbox(t *testing.T) {
 	}
 	if at(record.Restarted) != instant(restartedAt) || at(record.Paused) != instant(restartedAt) ||
 		at(record.Resumed) != instant(resumedAt) {
-		t.Errorf("restarted %v, paused %v, resumed %v",
-			at(record.Restarted), at(record.Paused), at(record.Resumed))
+		t.Errorf("got restart at %v, pause at %v, and resume at %v, want %v, %v, and %v",
+			at(record.Restarted), at(record.Paused), at(record.Resumed), restartedAt, restartedAt, resumedAt)
 	}
 	records.atServer(2).between(crashedAt, resumedAt).of(record.Delivered, record.Sent).
 		wantNone(t, "before it is resumed")
@@ -209,7 +211,7 @@ func TestACrashOfAPausedServerEmptiesItsInbox(t *testing.T) {
 	sent := records.of(record.Sent).between(restartedAt-ms, resumedAt-ms).where(
 		func(r *record.Record) bool { return r.Peer == 2 })
 	if len(delivered) != len(sent) || len(delivered) == 0 {
-		t.Errorf("%d messages came with the resume, want the %d sent since the restart", len(delivered), len(sent))
+		t.Errorf("got %d deliveries on resuming, want the %d sent since the restart", len(delivered), len(sent))
 	}
 }
 
@@ -233,13 +235,13 @@ func TestRequestsWaitAtAPausedServer(t *testing.T) {
 	}
 	for _, r := range missed {
 		if r.Text != record.ConnectionRefused || r.Server != 1 {
-			t.Errorf("missed: %+v", r)
+			t.Errorf("got %+v, want a refused connection to n1", r)
 		}
 		returned := records.of(record.Returned).where(func(o *record.Record) bool {
 			return o.Client == r.Client && o.Operation == r.Operation
 		}).wantOne(t, "the request")
 		if returned.Outcome != record.Unknown {
-			t.Errorf("it returned %+v, want unknown", returned)
+			t.Errorf("got %+v, want the outcome unknown", returned)
 		}
 	}
 }
@@ -252,7 +254,7 @@ func TestAnEventHasOneInput(t *testing.T) {
 	for _, r := range records.of(record.TimerFired, record.Persisted, record.Delivered,
 		record.Proposed, record.Refused) {
 		if first, two := seen[r.Event]; two {
-			t.Errorf("event %d: %v and %v", r.Event, first, r.Kind)
+			t.Errorf("event %d: got inputs %v and %v, want one", r.Event, first, r.Kind)
 		}
 		seen[r.Event] = r.Kind
 	}

@@ -24,7 +24,8 @@ func TestThePreferredServerLeads(t *testing.T) {
 		records, _ := run(t, defaultWorld(withPriorities(0, 1, 1, 3, 2), lasting(3*vtime.Second)), seed)
 		leaders, asked := records.of(record.BecameLeader), records.of(record.TransferAsked)
 		if last := leaders[len(leaders)-1]; last.Server != 4 || last.At > instant(300*ms) || len(asked) > 3 {
-			t.Errorf("seed %d: %v leads last, since %v, after %d transfers", seed, last.Server, last.At, len(asked))
+			t.Errorf("seed %d: got final leader %v at %v after %d transfers, want n4 by 300ms after at most 3",
+				seed, last.Server, last.At, len(asked))
 		}
 	}
 }
@@ -41,7 +42,7 @@ func TestWhoCannotTakeOverIsLeftAlone(t *testing.T) {
 	}
 	records, _ := run(t, config, 1)
 	if asked := records.of(record.TransferAsked); len(asked) != 10 { // every 3 s
-		t.Errorf("it was asked %d times in 30 s", len(asked))
+		t.Errorf("got %d transfer requests in 30s, want 10", len(asked))
 	}
 }
 
@@ -53,7 +54,7 @@ func TestAWitnessStandsLast(t *testing.T) {
 		config.Servers = 4
 		records, _ := run(t, config, seed)
 		if next := records.of(record.BecameLeader)[1]; next.Server != 4 {
-			t.Errorf("seed %d: after n1 leads %v", seed, next.Server)
+			t.Errorf("seed %d: got leader %v after n1 crashed, want n4", seed, next.Server)
 		}
 	}
 }
@@ -71,13 +72,14 @@ func TestTheLeaderFollowsTheClients(t *testing.T) {
 		records, _ := run(t, config, seed)
 		leaders := records.of(record.BecameLeader)
 		if last := leaders[len(leaders)-1].Server; last != 2 && last != 3 {
-			t.Errorf("seed %d: %v leads last, want n2 or n3, where two of three clients are", seed, last)
+			t.Errorf("seed %d: got final leader %v, want n2 or n3, in the region with the most clients",
+				seed, last)
 		}
 		config.Own = []Own{{Server: 4, Priority: new(int)}, {Server: 1, Priority: new(int)}}
 		*config.Own[1].Priority = 3
 		records, _ = run(t, config, seed)
 		if leaders = records.of(record.BecameLeader); len(leaders) != 1 {
-			t.Errorf("seed %d: n1 should lead and does, and yet there are %d elections", seed, len(leaders))
+			t.Errorf("seed %d: got %d elections, want 1, since n1 has the highest priority", seed, len(leaders))
 		}
 	}
 }
@@ -92,11 +94,12 @@ func TestAFounderCanLearn(t *testing.T) {
 		records, _ := run(t, config, seed)
 		for _, r := range records.of(record.BecameCandidate) {
 			if r.Server > 3 {
-				t.Errorf("seed %d: %v stands without a vote", seed, r.Server)
+				t.Errorf("seed %d: learner %v started an election, want only voters to", seed, r.Server)
 			}
 		}
 		if last := records.of(record.BecameLeader); last[len(last)-1].At > instant(vtime.Second) {
-			t.Errorf("seed %d: one voter of three elects a leader", seed)
+			t.Errorf("seed %d: got a leader at %v, want none after quorum is lost at 1s",
+				seed, last[len(last)-1].At)
 		}
 	}
 }
@@ -109,6 +112,6 @@ func TestAStalledStoreDoesNotTakeOver(t *testing.T) {
 	records, _ := run(t, config, 1)
 	asked := records.of(record.TransferAsked)
 	if len(asked) != 1 || asked[0].At < instant(vtime.Second) || asked[0].At > instant(1100*ms) {
-		t.Errorf("want one transfer within 100 ms after the stall, there are %v", asked)
+		t.Errorf("got transfers %v, want one within 100ms after the stall", asked)
 	}
 }

@@ -16,7 +16,8 @@ func TestAReinstalledServerStartsWithNothing(t *testing.T) {
 		starts := records.of(record.Restarted)
 		last := starts[len(starts)-1]
 		if last.At != instant(2*vtime.Second) || last.Index != 0 || last.Term != 0 {
-			t.Errorf("after %v, n2 starts at %v with %d entries and term %d", before, last.At, last.Index, last.Term)
+			t.Errorf("after %v: n2 started at %v with %d entries and term %d, want 2s, 0, and 0",
+				before, last.At, last.Index, last.Term)
 		}
 	}
 }

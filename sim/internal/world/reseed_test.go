@@ -29,14 +29,14 @@ func TestReseed(t *testing.T) {
 	const event = 100
 	first, again, other := run(event, 1), run(event, 1), run(event, 2)
 	if first[len(first)-1] != again[len(again)-1] {
-		t.Error("the same seeds gave two runs")
+		t.Errorf("same seeds: got digest %x, want %x", again[len(again)-1], first[len(first)-1])
 	}
 	if first[len(first)-1] == other[len(other)-1] {
-		t.Error("another seed made no difference")
+		t.Error("got the same run with another seed, want a different one")
 	}
 	for i := range event {
 		if first[i] != other[i] {
-			t.Fatalf("they differ from record %d on, before event %d", i, event)
+			t.Fatalf("runs differ at record %d, want no difference before event %d", i, event)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (s trace) arrivals(t *testing.T) map[messageName]vtime.Time {
 	at := map[messageName]vtime.Time{}
 	for _, r := range s.of(record.Delivered) {
 		if _, twice := at[nameOf(&r)]; twice {
-			t.Fatalf("it arrives twice: %+v", r)
+			t.Fatalf("got a second delivery, want one: %+v", r)
 		}
 		at[nameOf(&r)] = r.At
 	}
@@ -71,7 +71,7 @@ func TestWhatAnOutageLosesComesWithItsNextTry(t *testing.T) {
 		}
 	}
 	if late < 50 || overtaken < 10 {
-		t.Errorf("%d messages are late, and %d are overtaken", late, overtaken)
+		t.Errorf("got %d delayed and %d reordered messages, want at least 50 and 10", late, overtaken)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestADroppedMessageStaysLost(t *testing.T) {
 	records, _ := run(t, defaultWorld(retransmits, drop, lasting(3*vtime.Second)), 1)
 	lost := records.of(record.Lost, record.Retransmitted)
 	if len(lost) != 1 || nameOf(&lost[0]) != (messageName{1, 2, 3}) || lost[0].Bound != 0 {
-		t.Errorf("lost are %+v, want message 3 from n1 to n2, for good", lost)
+		t.Errorf("got losses %+v, want only message 3 from n1 to n2, without retransmission", lost)
 	}
 }
 
@@ -130,17 +130,18 @@ func TestACrashEndsConnections(t *testing.T) {
 			case r.At < instant(crash):
 				before++
 				if came {
-					t.Fatalf("n%d crashes, and yet it arrives: %+v", crashes, r)
+					t.Fatalf("message sent before n%d crashed was delivered, want it lost: %+v", crashes, r)
 				}
 			case r.At >= instant(restart):
 				after++
 				if !came {
-					t.Fatalf("n%d has restarted, and yet it never arrives: %+v", crashes, r)
+					t.Fatalf("message sent after n%d restarted was lost, want it delivered: %+v", crashes, r)
 				}
 			}
 		}
 		if before < 5 || after < 1 {
-			t.Errorf("n%d crashes: %d messages were lost before, %d after", crashes, before, after)
+			t.Errorf("crash of n%d: got %d messages sent on the cut link before it and %d after, want at least 5 and 1",
+				crashes, before, after)
 		}
 	}
 }

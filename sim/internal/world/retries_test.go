@@ -34,19 +34,20 @@ func TestRetriesGetAnAnswer(t *testing.T) {
 		wantEnding(t, ending, record.Settled)
 		for _, r := range records.of(record.Returned) {
 			if !r.Outcome.Answered() {
-				t.Fatalf("seed %d: %+v", seed, r)
+				t.Fatalf("seed %d: got %+v, want a result from the store", seed, r)
 			}
 		}
 		done := map[uint64]raft.Index{}
 		for _, r := range records.of(record.Applied) {
 			if first := done[r.Digest]; r.Success && first != 0 && first != r.Index {
-				t.Fatalf("seed %d: done at %d and at %d", seed, first, r.Index)
+				t.Fatalf("seed %d: request executed at indexes %d and %d, want once", seed, first, r.Index)
 			} else if r.Success {
 				done[r.Digest] = r.Index
 			}
 		}
 		if len(done) != 15 || len(records.of(record.Retried)) == 0 {
-			t.Fatalf("seed %d: %d requests were done, want 15", seed, len(done))
+			t.Fatalf("seed %d: got %d executed requests and %d retries, want 15 and some retries",
+				seed, len(done), len(records.of(record.Retried)))
 		}
 	}
 }
@@ -75,7 +76,7 @@ func TestEachDeliveryIsProposedOrRefusedOnce(t *testing.T) {
 			}
 			d := delivery{r.Client, r.Operation, r.Count, r.Number, r.Server}
 			if seen[d] {
-				t.Fatalf("seed %d: %+v a second time", seed, r)
+				t.Fatalf("seed %d: got a second record for one delivery, want one: %+v", seed, r)
 			}
 			seen[d] = true
 			copies += int(r.Count)
@@ -86,7 +87,7 @@ func TestEachDeliveryIsProposedOrRefusedOnce(t *testing.T) {
 		}
 	}
 	if refused == 0 || copies == 0 || later == 0 {
-		t.Errorf("%d refusals, %d copies, %d later attempts: too tame", refused, copies, later)
+		t.Errorf("got %d rejections, %d duplicates, and %d retries, want some of each", refused, copies, later)
 	}
 }
 
@@ -105,13 +106,13 @@ func TestClientsFollowTheHintInARefusal(t *testing.T) {
 			}
 			hints++
 			if next[0].Server != refused.Peer {
-				t.Fatalf("seed %d: refused by %v, which follows %v, it asks %v",
-					seed, refused.Server, refused.Peer, next[0].Server)
+				t.Fatalf("seed %d: after a rejection by %v, the client retried at %v, want the hinted %v",
+					seed, refused.Server, next[0].Server, refused.Peer)
 			}
 		}
 	}
 	if hints < 20 {
-		t.Errorf("only %d refusals had a hint", hints)
+		t.Errorf("got %d rejections with a leader hint, want at least 20", hints)
 	}
 }
 
@@ -135,11 +136,11 @@ func TestAClientThatWasOnlyRefusedKnowsThatItFailed(t *testing.T) {
 	wantEnding(t, ending, record.TimeUp) // n1 never relearns the commit index
 	last := records.of(record.Returned)[2]
 	if last.Outcome != record.Rejected || last.At != instant(790*ms) {
-		t.Errorf("it knows %+v, want that it was refused, at 790 ms", last)
+		t.Errorf("got %+v, want a rejection at 790ms", last)
 	}
 	asked := records.ofRequest(1, last.Operation).of(record.Invoked, record.Retried)
 	if len(asked) < 3 || asked[0].Server != 3 || asked[0].At != instant(500*ms) {
-		t.Errorf("asked %+v, want n3 first, at 500 ms", asked)
+		t.Errorf("got attempts %+v, want at least 3, the first to n3 at 500ms", asked)
 	}
 }
 
@@ -159,13 +160,15 @@ func TestAScriptWaitsForItsClient(t *testing.T) {
 	wantEnding(t, ending, record.Settled)
 	invoked, returned := records.byClient(1).of(record.Invoked), records.byClient(1).of(record.Returned)
 	if len(invoked) != 3 || len(records.byClient(2).of(record.Invoked)) != 1 {
-		t.Fatalf("client 1 asks %d times, want 3", len(invoked))
+		t.Fatalf("clients 1 and 2 sent %d and %d requests, want 3 and 1",
+			len(invoked), len(records.byClient(2).of(record.Invoked)))
 	}
 	if invoked[0].At != instant(100*ms) || invoked[1].At != returned[0].At || invoked[2].At != instant(400*ms) {
-		t.Errorf("asked at %v, %v, %v; answered at %v", invoked[0].At, invoked[1].At, invoked[2].At, returned[0].At)
+		t.Errorf("got requests at %v, %v, and %v, want 100ms, %v (the first response), and 400ms",
+			invoked[0].At, invoked[1].At, invoked[2].At, returned[0].At)
 	}
 	if invoked[1].Server != 2 || returned[1].Outcome != record.Rejected || returned[2].Outcome != record.OK {
-		t.Errorf("n2 was to be asked, and to refuse: %+v, then %+v", returned[1], returned[2])
+		t.Errorf("got %+v, then %+v; want a rejection by n2, then ok", returned[1], returned[2])
 	}
 }
 
@@ -195,7 +198,7 @@ func TestOpenLoop(t *testing.T) {
 	c.RunUntil(Stop{Kind: AfterInstant, At: instant(75 * ms)})
 	view := c.Client(1)
 	if view.Remaining() != 16 || view.Queued() != 3 || len(view.Lanes) != 4 || view.Lanes[3].Open() == 0 {
-		t.Errorf("after 75 ms the client is %+v, want 4 lanes open, 3 requests in line, 16 left", view)
+		t.Errorf("client after 75ms: got %+v, want 4 open lanes, 3 queued requests, and 16 remaining", view)
 	}
 	wantEnding(t, c.Run(), record.Settled)
 	if most != 4 || len(tail.Operations()) != 20 {
@@ -203,7 +206,7 @@ func TestOpenLoop(t *testing.T) {
 	}
 	for i, o := range tail.Operations() {
 		if o.Number != uint32(i+1) || !o.Outcome.Answered() {
-			t.Errorf("request %d is %+v", i+1, o)
+			t.Errorf("request %d is %+v, want that number and a result from the store", i+1, o)
 		}
 	}
 }
@@ -220,7 +223,8 @@ func TestOnlyRequestsInSessionsAreDuplicated(t *testing.T) {
 		wantEnding(t, ending, record.Settled)
 		came := len(records.of(record.Proposed))
 		if asked := len(records.of(record.Invoked, record.Retried)); (came > asked) != (retry > 0) {
-			t.Errorf("retry %v: asked %d times, %d requests came", retry, asked, came)
+			t.Errorf("retry %v: got %d proposals for %d attempts, want duplicates only with retries",
+				retry, came, asked)
 		}
 	}
 }

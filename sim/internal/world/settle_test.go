@@ -48,17 +48,17 @@ func TestSettleBound(t *testing.T) {
 		config *Config
 		want   vtime.Duration
 	}{
-		{"what a scenario says that says nothing", fixedLatency(), rest},
+		{"defaults", fixedLatency(), rest},
 		{"clients wait longer", fixedLatency(func(c *Config) { c.Client.Timeout = 3 * sec }),
 			rest + 8*sec},
-		{"clients have to search", fixedLatency(func(c *Config) { c.Client.Route = client.Discover }),
+		{"clients discover the leader", fixedLatency(func(c *Config) { c.Client.Route = client.Discover }),
 			rest + 16*sec},
 		{"elections take longer", fixedLatency(func(c *Config) { c.Server.ElectionTimeout = between(150*ms, 400*ms) }),
 			rest + 4*sec},
 		{"candidates wait longer",
 			fixedLatency(func(c *Config) { c.Server.CandidateTimeout = between(150*ms, 400*ms) }),
 			rest + 4*sec},
-		{"they do on one server", fixedLatency(withOwn(Own{ElectionTimeout: &longTimeout})), rest + 24*sec},
+		{"one long election timeout", fixedLatency(withOwn(Own{ElectionTimeout: &longTimeout})), rest + 24*sec},
 		{"one clock is slow", fixedLatency(withOwn(Own{Drift: &half})), rest + 12*sec},
 		{"all clocks may be slow", fixedLatency(func(c *Config) { c.Drift.Min = half }), rest + 12*sec},
 		{"one link is slow", fixedLatency(func(c *Config) {
@@ -68,13 +68,13 @@ func TestSettleBound(t *testing.T) {
 		{"one disk is slow", fixedLatency(withOwn(Own{Fsync: &slow})), rest + 8*39*ms},
 		// Each exchange includes two syncs. With retries, each of 3 clients makes 71 attempts in 77
 		// s, and each attempt may be duplicated. That makes 426 entries, with one sync each.
-		{"one server waits for its disk", fixedLatency(withOwn(Own{SyncsBlock: new(true)})), rest + 8*ms},
-		{"all do, and clients ask again", fixedLatency(func(c *Config) {
+		{"one server blocks on syncs", fixedLatency(withOwn(Own{SyncsBlock: new(true)})), rest + 8*ms},
+		{"all servers block on syncs, and clients retry", fixedLatency(func(c *Config) {
 			c.Server.SyncsBlock, c.Client.Retry = true, 100*ms
 		}), asking + 400*ms + electing + 15*(carry+ms) + 426*ms},
-		{"entries go one by one", fixedLatency(func(c *Config) { c.Server.Raft.BatchMax = 1 }),
+		{"batches of one entry", fixedLatency(func(c *Config) { c.Server.Raft.BatchMax = 1 }),
 			rest + (416-7)*carry},
-		{"in some run they may", fixedLatency(func(c *Config) { c.Ranges.BatchMax.Min = 1 }),
+		{"batches of one entry in some seeds", fixedLatency(func(c *Config) { c.Ranges.BatchMax.Min = 1 }),
 			rest + (416-7)*carry},
 		{"a shorter run leaves fewer entries", fixedLatency(func(c *Config) { c.Duration = 3 * sec }),
 			rest - 6*carry},
@@ -83,14 +83,14 @@ func TestSettleBound(t *testing.T) {
 		// There are 15 requests and 15 session openings. In 60 s, each of 3 clients also makes 55
 		// attempts of 1.1 s. With a duplicate of each and the elections, that is about 800 entries.
 		// During convergence, 16 more attempts per client add 96 entries.
-		{"clients ask again", fixedLatency(func(c *Config) { c.Client.Retry = 100 * ms }),
+		{"clients retry", fixedLatency(func(c *Config) { c.Client.Retry = 100 * ms }),
 			asking + 400*ms + electing + 13*carry + 2*carry},
-		{"for ever", fixedLatency(func(c *Config) { c.Client.Timeout = 1 << 62 }), SettleMax},
-		{"nobody can count the entries",
+		{"huge client timeout", fixedLatency(func(c *Config) { c.Client.Timeout = 1 << 62 }), SettleMax},
+		{"huge number of retries",
 			fixedLatency(func(c *Config) { c.Client.Timeout, c.Client.Retry = 1, 1 }), SettleMax},
 	} {
 		if got := test.config.SettleBound(); got != test.want {
-			t.Errorf("%s: %v, want %v", test.name, got, test.want)
+			t.Errorf("%s: SettleBound() = %v, want %v", test.name, got, test.want)
 		}
 	}
 }
@@ -116,30 +116,30 @@ func TestExcuse(t *testing.T) {
 	}{
 		{"nothing", func(*Config) {}, none, ""},
 		{"no heartbeats", func(c *Config) { c.Server.Heartbeat = 0 }, all, ""},
-		{"nobody ever stands", timeouts(0, 0), all, ""},
-		{"two round trips", timeouts(71*ms, 300*ms), none, ""},
-		{"less than two", timeouts(41*ms, 300*ms), elections, "41ms 42ms"},
-		{"apart by two", timeouts(150*ms, 192*ms), none, ""},
-		{"closer", timeouts(150*ms, 191*ms), elections, "42ms"},
-		{"closer, and alone", func(c *Config) { c.Servers = 1; timeouts(150*ms, 151*ms)(c) }, none, ""},
-		{"a heartbeat late", timeouts(70*ms, 300*ms), elections, "70ms 50ms 21ms"},
-		{"two, and both ends wait for their disks", func(c *Config) {
+		{"election timeouts disabled", timeouts(0, 0), all, ""},
+		{"timeout long enough", timeouts(71*ms, 300*ms), none, ""},
+		{"timeout below two round trips", timeouts(41*ms, 300*ms), elections, "41ms 42ms"},
+		{"spread of two round trips", timeouts(150*ms, 192*ms), none, ""},
+		{"spread below two round trips", timeouts(150*ms, 191*ms), elections, "42ms"},
+		{"small spread, single server", func(c *Config) { c.Servers = 1; timeouts(150*ms, 151*ms)(c) }, none, ""},
+		{"timeout too close to the heartbeat", timeouts(70*ms, 300*ms), elections, "70ms 50ms 21ms"},
+		{"timeout too short for blocking syncs", func(c *Config) {
 			c.Server.SyncsBlock = true
 			timeouts(43*ms, 300*ms)(c)
 		}, elections, "43ms 44ms"},
-		{"one is hasty", withOwn(Own{ElectionTimeout: &short}), elections, "20ms n2 42ms"},
-		{"one always waits as long", withOwn(Own{ElectionTimeout: &fixed}), none, ""},
-		{"a majority does", func(c *Config) {
+		{"one server has a short timeout", withOwn(Own{ElectionTimeout: &short}), elections, "20ms n2 42ms"},
+		{"one server has a fixed timeout", withOwn(Own{ElectionTimeout: &fixed}), none, ""},
+		{"a majority has a fixed timeout", func(c *Config) {
 			for id := raft.ServerID(2); id <= 4; id++ {
 				c.Own = append(c.Own, Own{Server: id, ElectionTimeout: &fixed})
 			}
 		}, elections, "n2 n3 n4 42ms"},
-		{"one never stands", withOwn(Own{ElectionTimeout: &off}), all, "n2"},
-		{"candidates wait for another time", candidates(42*ms, 84*ms), none, ""},
-		{"not even for two round trips", candidates(41*ms, 300*ms), elections, "41ms 42ms"},
-		{"all as long", candidates(100*ms, 141*ms), elections, "42ms"},
-		{"forever", candidates(0, 0), elections, ""},
-		{"too long to wait", func(c *Config) { c.Client.Timeout = 3600 * vtime.Second }, all, "1h0m0s"},
+		{"one server has no election timeout", withOwn(Own{ElectionTimeout: &off}), all, "n2"},
+		{"separate candidate timeout", candidates(42*ms, 84*ms), none, ""},
+		{"candidate timeout below two round trips", candidates(41*ms, 300*ms), elections, "41ms 42ms"},
+		{"small spread of candidate timeouts", candidates(100*ms, 141*ms), elections, "42ms"},
+		{"candidate timeout disabled", candidates(0, 0), elections, ""},
+		{"client timeout too long", func(c *Config) { c.Client.Timeout = 3600 * vtime.Second }, all, "1h0m0s"},
 	} {
 		got := fixedLatency(test.change).Excuse()
 		data, want := values.FindAllString(got.Why, -1), strings.Fields(test.data)
@@ -153,7 +153,7 @@ func TestExcuse(t *testing.T) {
 			continue
 		}
 		if other, seen := reasons[got.Why]; seen {
-			t.Errorf("%q and %q have the same reason: %s", test.name, other, got.Why)
+			t.Errorf("%q and %q have the same reason, want different ones: %s", test.name, other, got.Why)
 		}
 		reasons[got.Why] = test.name
 		golden.Printf(t, "%s\n\t%s", test.name, got.Why)

@@ -53,7 +53,7 @@ func wantSame(t rapid.TB, got, want trace) {
 		}
 	}
 	if len(got) != len(want) {
-		t.Fatalf("%d records, want %d", len(got), len(want))
+		t.Fatalf("got %d records, want %d", len(got), len(want))
 	}
 }
 
@@ -71,7 +71,8 @@ func TestARunStopsAfterEveryEvent(t *testing.T) {
 			records, got := runUntilInto(buffer, &c, config, 7, afterEvent(event))
 			wantSame(t, records, whole.through(event))
 			if over := event >= lastRecord(whole).Event; over != (got == ending) || !over && got != 0 {
-				t.Fatalf("after event %d of %d: %v", event, lastRecord(whole).Event, got)
+				t.Fatalf("stop after event %d of %d: got ending %q, want %q at the last event and none before",
+					event, lastRecord(whole).Event, got, ending)
 			}
 			if got == 0 && c.Event() != event {
 				t.Fatalf("stopped after event %d, want %d", c.Event(), event)
@@ -92,7 +93,8 @@ func TestARunStopsAfterEveryInstant(t *testing.T) {
 				records, got := runUntilInto(buffer, &c, config, 7, afterInstant(at))
 				wantSame(t, records, whole.before(func(r *record.Record) bool { return r.At > at }))
 				if over := at >= lastRecord(whole).At; over != (got == ending) {
-					t.Fatalf("at %v of %v: %v", at, lastRecord(whole).At, got)
+					t.Fatalf("stop at %v of %v: got ending %q, want %q at the end and not before",
+						at, lastRecord(whole).At, got, ending)
 				}
 				if got == 0 && c.Now() != at {
 					t.Fatalf("stopped at %v, want %v", c.Now(), at)
@@ -133,12 +135,12 @@ func TestStopsLeaveNoTrace(t *testing.T) {
 			}
 		}
 		if again := used.RunUntil(Stop{}); again != ending || ending != want {
-			t.Fatalf("it ended because %v, then %v, want %v", ending, again, want)
+			t.Fatalf("got ending %q, then %q, want %q", ending, again, want)
 		}
 		wantSame(t, records, whole)
 	})
 	if !testing.Short() && midways == 0 {
-		t.Error("no stop was in the middle of what follows from a pause")
+		t.Error("got no stop while a resumed server had a backlog, want some")
 	}
 }
 
@@ -151,7 +153,7 @@ func TestAnEndBeforeTheStopIsReported(t *testing.T) {
 		records, ending := runUntil(new(World), defaultWorld(), 3, stop)
 		wantEnding(t, ending, record.Settled)
 		if end := lastRecord(records); end.Kind != record.Finished || end.Ending != ending {
-			t.Errorf("the last record is %+v", end)
+			t.Errorf("got last record %+v, want the ending %q", end, ending)
 		}
 	}
 }
@@ -172,7 +174,7 @@ func TestAStopBeforeTheEndOfTime(t *testing.T) {
 		{afterInstant(end.At), record.TimeUp},
 	} {
 		if _, ending := runUntil(new(World), config, 1, test.stop); ending != test.want {
-			t.Errorf("%+v: %v, want %v", test.stop, ending, test.want)
+			t.Errorf("stop %+v: got ending %q, want %q", test.stop, ending, test.want)
 		}
 	}
 	few := defaultWorld(func(c *Config) { c.MaxEvents = 50 })
@@ -187,10 +189,10 @@ func TestAStopBeforeTheEndOfTime(t *testing.T) {
 func TestTheFirstStop(t *testing.T) {
 	records, _ := runUntil(new(World), defaultWorld(), 1, afterEvent(0))
 	if len(records) != 5 || len(records.of(record.Started)) != 5 {
-		t.Errorf("%d records, want the 5 starts", len(records))
+		t.Errorf("got %d records, want only the 5 server starts", len(records))
 	}
 	records, _ = runUntil(new(World), defaultWorld(), 1, afterInstant(0))
-	records.of(record.BecameCandidate).wantOne(t, "the first leader stands at once")
+	records.of(record.BecameCandidate).wantOne(t, "election at time 0")
 }
 
 func TestAPanicBeforeTheStop(t *testing.T) {
@@ -202,10 +204,11 @@ func TestAPanicBeforeTheStop(t *testing.T) {
 	wantEnding(t, c.RunUntil(afterInstant(instant(vtime.Second))), record.Broken)
 	wantEnding(t, c.RunUntil(Stop{}), record.Broken)
 	if end := lastRecord(records); end.Kind != record.Finished || end.At != instant(20*ms) {
-		t.Errorf("the last record is %+v", end)
+		t.Errorf("got last record %+v, want the end of the run at 20ms", end)
 	}
 	if !c.Server(3).Busy() || c.Server(2).Busy() {
-		t.Error("it does not say who panicked")
+		t.Errorf("Busy() = %v for n3 and %v for n2, want true only for n3, which panicked",
+			c.Server(3).Busy(), c.Server(2).Busy())
 	}
 	c.Upcoming() // must work after a panic
 }
@@ -232,18 +235,18 @@ func TestUpcomingIsWhatIsUnderWay(t *testing.T) {
 				continue
 			}
 			if u.At < c.Now() {
-				t.Fatalf("event %d: %+v is to happen before %v", event, u, c.Now())
+				t.Fatalf("event %d: got upcoming %+v, want none before the current time %v", event, u, c.Now())
 			}
 		}
 		if inFlight != 0 {
-			t.Fatalf("event %d: %d messages more are under way than can be seen", event, inFlight)
+			t.Fatalf("event %d: messages in flight minus those in Upcoming() = %d, want 0", event, inFlight)
 		}
 		inOrder := slices.IsSortedFunc(upcoming, func(a, b Upcoming) int { return int(a.At - b.At) })
 		if !inOrder {
-			t.Fatalf("event %d: not in order", event)
+			t.Fatalf("event %d: Upcoming() = %+v, want it sorted by time", event, upcoming)
 		}
 	}
 	if waited == 0 {
-		t.Error("nothing ever waited")
+		t.Error("got no message queued in an inbox, want some")
 	}
 }

@@ -45,7 +45,7 @@ func TestLeaderGuess(t *testing.T) {
 			}
 		}
 		if compared == 0 || wrong > compared/20 {
-			t.Errorf("seed %d: the guess is wrong at %d of %d records", seed, wrong, compared)
+			t.Errorf("seed %d: the guess is wrong at %d of %d records, want at most 5%%", seed, wrong, compared)
 		}
 	}
 }
@@ -66,7 +66,8 @@ func TestChallengersTestBothLeaders(t *testing.T) {
 		}
 	}
 	if len(writes) == 0 || len(reads) == 0 || reads[0].Action != record.Get || reads[0].At != elected.At {
-		t.Fatalf("%d writes and the reads %v; want a get at the moment of the election", len(writes), reads)
+		t.Fatalf("got %d writes and the reads %v, want some writes and a get at the time of the election",
+			len(writes), reads)
 	}
 	readsChange := func(r record.Record) bool {
 		return r.Action == record.Get && r.Server == 1 && r.At > writes[0].At
@@ -81,7 +82,7 @@ func TestChallengersTestBothLeaders(t *testing.T) {
 func TestIdleChallengersDoNotDelayTheEnd(t *testing.T) {
 	records, ending := run(t, challenged(func(c *Config) { c.Duration = vtime.Minute }), 1)
 	if end := records[len(records)-1]; ending != record.Settled || end.Count != 0 {
-		t.Errorf("the run ends as %v with %d requests left", ending, end.Count)
+		t.Errorf("got ending %q with %d requests left, want %q with 0", ending, end.Count, record.Settled)
 	}
 }
 

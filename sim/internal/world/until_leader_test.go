@@ -34,12 +34,12 @@ func TestARunUntilThereIsALeaderMissesNoElection(t *testing.T) {
 	}{
 		"no fault":                        {nil, sec, 1},
 		"the leader crashes":              {[]fault.Fault{leader(record.Crash, sec, 0)}, 4 * sec, 2},
-		"it comes back":                   {[]fault.Fault{leader(record.Crash, sec, sec)}, 4 * sec, 2},
-		"it is back before it is missed":  {[]fault.Fault{leader(record.Crash, sec, ms)}, 4 * sec, 2},
-		"it stands still":                 {[]fault.Fault{leader(record.Pause, sec, 2*sec)}, 5 * sec, 2},
-		"it is cut off for a while":       {[]fault.Fault{leader(record.Isolate, sec, sec)}, 4 * sec, 2},
-		"another is, and has a new term":  {[]fault.Fault{on(record.Isolate, 2, sec, sec)}, 4 * sec, 2},
-		"one stands for election":         {[]fault.Fault{on(record.Stand, 2, sec, 0)}, 4 * sec, 2},
+		"the leader restarts":             {[]fault.Fault{leader(record.Crash, sec, sec)}, 4 * sec, 2},
+		"the leader restarts after 1ms":   {[]fault.Fault{leader(record.Crash, sec, ms)}, 4 * sec, 2},
+		"the leader pauses":               {[]fault.Fault{leader(record.Pause, sec, 2*sec)}, 5 * sec, 2},
+		"the leader is isolated":          {[]fault.Fault{leader(record.Isolate, sec, sec)}, 4 * sec, 2},
+		"a follower is isolated":          {[]fault.Fault{on(record.Isolate, 2, sec, sec)}, 4 * sec, 2},
+		"a follower starts an election":   {[]fault.Fault{on(record.Stand, 2, sec, 0)}, 4 * sec, 2},
 		"a clock jumps":                   {[]fault.Fault{jump}, 4 * sec, 2},
 		"the next leader crashes as well": {[]fault.Fault{leader(record.Crash, sec, 0), second}, 5 * sec, 3},
 	} {
@@ -56,14 +56,15 @@ func TestARunUntilThereIsALeaderMissesNoElection(t *testing.T) {
 			records, ending := run(t, &short, seed)
 			wantEnding(t, ending, record.Settled)
 			if end := lastRecord(records); end.At > instant(test.longest) {
-				t.Errorf("%s, seed %d: it ends at %v", name, seed, end.At)
+				t.Errorf("%s, seed %d: run ended at %v, want by %v", name, seed, end.At, test.longest)
 			}
 			want, got := elections(all), elections(records)
 			if len(got) != len(want) || got[len(got)-1] != want[len(want)-1] {
-				t.Errorf("%s, seed %d: %d changes of a role, want %d", name, seed, len(got), len(want))
+				t.Errorf("%s, seed %d: got %d role changes, want the same %d as in the full run",
+					name, seed, len(got), len(want))
 			}
 			if won := got.of(record.BecameLeader); len(won) < test.least {
-				t.Errorf("%s, seed %d: %d elections, want %d", name, seed, len(won), test.least)
+				t.Errorf("%s, seed %d: got %d elections, want at least %d", name, seed, len(won), test.least)
 			}
 		}
 	}
@@ -77,15 +78,15 @@ func TestARunUntilThereIsALeaderWaitsForOne(t *testing.T) {
 	never := down(1)
 	never.When = coverage.Condition{What: coverage.OfKind(record.Returned), Nth: 1}
 	for name, faults := range map[string][]fault.Fault{
-		"a majority is down":     {down(2), down(3), down(4)},
-		"a fault waits for ever": {never},
-		"a fault comes late":     {on(record.Crash, 2, 3*sec-ms, 0)},
+		"a majority is down":   {down(2), down(3), down(4)},
+		"a fault never begins": {never},
+		"a fault comes late":   {on(record.Crash, 2, 3*sec-ms, 0)},
 	} {
 		config := defaultWorld(with(faults...), lasting(3*sec), func(c *Config) { c.UntilLeader = true })
 		records, ending := run(t, config, 1)
 		wantEnding(t, ending, record.TimeUp)
 		if end := lastRecord(records); end.At != instant(3*sec) {
-			t.Errorf("%s: it ends at %v", name, end.At)
+			t.Errorf("%s: run ended at %v, want 3s", name, end.At)
 		}
 	}
 }
@@ -100,7 +101,7 @@ func TestARunUntilThereIsALeaderServesItsClientsFirst(t *testing.T) {
 		records, ending := run(t, config, seed)
 		wantEnding(t, ending, record.Settled)
 		if after := lastRecord(records).At.Sub(lastRecord(before).At); after < 250*ms || after > 400*ms {
-			t.Errorf("seed %d: it ends %v after the last request", seed, after)
+			t.Errorf("seed %d: run ended %v after the last request, want 250ms to 400ms", seed, after)
 		}
 	}
 }

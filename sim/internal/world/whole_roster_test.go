@@ -51,7 +51,7 @@ func TestRosterCoversEveryOutcome(t *testing.T) {
 				actual = rapid.SampledFrom(delayed).Draw(t, "late call").applyTo(actual)
 			}
 			if r.certainMembers()&^actual.Members() != 0 || r.certainVoters()&^actual.Voters != 0 {
-				t.Fatalf("the roster %+v is wrong about %v", r, actual)
+				t.Fatalf("got roster %+v, want its certain members and voters to be in %v", r, actual)
 			}
 			for lost := range raft.Servers(5) + 1 {
 				if r.tolerates(lost) && !actual.HasMajority(r.certainMembers()&^lost) {
@@ -79,7 +79,7 @@ func TestRosterTolerates(t *testing.T) {
 		{three.inDoubt(claims.Remove, 1), raft.SetOf(2), false},
 	} {
 		if got := c.roster.tolerates(c.lost); got != c.want {
-			t.Errorf("case %d: tolerates(%v) = %v", i, c.lost, got)
+			t.Errorf("case %d: tolerates(%v) = %v, want %v", i, c.lost, got, c.want)
 		}
 	}
 }

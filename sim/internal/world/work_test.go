@@ -54,7 +54,7 @@ func latencies(t *testing.T, config *Config) (durations []vtime.Duration) {
 			asked[which] = r.At
 		case r.Kind != record.Returned:
 		case r.Outcome == record.Unknown || r.Outcome == record.Rejected:
-			t.Fatalf("no answer: %+v", r)
+			t.Fatalf("got %+v, want a result from the store", r)
 		default:
 			durations = append(durations, r.At.Sub(asked[which]))
 		}
@@ -84,7 +84,7 @@ func TestTheAnswersOfASlowServerTakeTheirTime(t *testing.T) {
 		config := idleWorld(1, leaseReads, atOnce(clients, asked, record.Get), with(slow))
 		for k, took := range latencies(t, config) {
 			if want := 2*link + vtime.Duration(k+1)*step; took != want {
-				t.Errorf("answer %d of %d after %v, want %v", k+1, clients, took, want)
+				t.Errorf("response %d of %d: got a latency of %v, want %v", k+1, clients, took, want)
 			}
 		}
 	}
@@ -114,7 +114,8 @@ func TestASlowServerIsAQueue(t *testing.T) {
 		}
 		got := sum/vtime.Duration(len(durations)) - 2*link - step
 		if got < test.waits*95/100 || got > test.waits*105/100 {
-			t.Errorf("%d requests a second wait %v for others, want %v", test.perSecond, got, test.waits)
+			t.Errorf("%d ops/s: got a mean queueing time of %v, want %v within 5%%",
+				test.perSecond, got, test.waits)
 		}
 	}
 }
@@ -137,7 +138,7 @@ func TestSyncsThatBlockFollowOnEachOther(t *testing.T) {
 			c.Server.Disk.Fsync, c.Server.SyncsBlock = constantly(sync), test.blocks
 		})
 		if took := slices.Max(latencies(t, config)); took != test.last {
-			t.Errorf("%+v: the last answer after %v", test, took)
+			t.Errorf("%+v: got a max latency of %v, want %v", test, took, test.last)
 		}
 	}
 }
@@ -159,11 +160,12 @@ func TestABlockedServerDoesNothingElse(t *testing.T) {
 	}).wantNone(t, "after its first write")
 	wantPrefix(t, own.between(ends, ends+1).kinds(), record.Sent, record.Persisted, record.TimerFired)
 	if len(own.between(ends, ends+10*ms).of(record.BecameFollower)) != 1 {
-		t.Error("it does not hear of its successor from what has arrived")
+		t.Errorf("n1 stepped down %d times in the 10ms after the stall, want once",
+			len(own.between(ends, ends+10*ms).of(record.BecameFollower)))
 	}
 	leaders := records.of(record.BecameLeader)
 	if len(leaders) != 2 || leaders[1].Server == 1 || leaders[1].At > instant(ends) {
-		t.Errorf("elected: %+v, want another than n1 in the stall", leaders)
+		t.Errorf("got leaders %+v, want a second one, other than n1, during the stall", leaders)
 	}
 }
 
@@ -187,11 +189,11 @@ func TestWorkThatIsInterrupted(t *testing.T) {
 		pause := on(record.Pause, 1, asked+link+4*ms, 20*ms)
 		after := latencies(t, idleWorld(1, atOnce(1, asked, record.Put), test.how, with(pause)))[0]
 		if later := after - before; later != 16*ms {
-			t.Errorf("%s: the pause makes the answer %v later, want 16ms", test.name, later)
+			t.Errorf("%s: the pause delayed the response by %v, want 16ms", test.name, later)
 		}
 		crash := on(record.Crash, 1, asked+link+4*ms, ms)
 		crashed, _ := run(t, idleWorld(1, atOnce(1, asked, record.Put), test.how, with(crash)), 1)
-		crashed.of(record.Answered).wantNone(t, test.name+": an answer from before the crash")
+		crashed.of(record.Answered).wantNone(t, test.name+": response to a request from before the crash")
 	}
 }
 
@@ -204,10 +206,10 @@ func TestASlowLeaderChangesTheConfiguration(t *testing.T) {
 	records, _ := run(t, defaultWorld(fixedDelays, with(slow, leaves)), 1)
 	asked := records.of(record.ChangeAsked)
 	if len(asked) == 0 || asked[0].At < instant(201*ms) || asked[0].At > instant(220*ms) {
-		t.Errorf("the leader is asked: %+v", asked)
+		t.Errorf("got change requests %+v, want the first at 201ms to 220ms", asked)
 	}
-	if gone := records.of(record.Retired).wantOne(t, "who leaves"); gone.Server != raft.ServerID(5) {
-		t.Errorf("%v has left", gone.Server)
+	if gone := records.of(record.Retired).wantOne(t, "retired server"); gone.Server != raft.ServerID(5) {
+		t.Errorf("got retired server %v, want n5", gone.Server)
 	}
 }
 
@@ -240,7 +242,8 @@ func TestNoStepTakesAnOldLeaseForValid(t *testing.T) {
 		taken := records.of(record.TakenToRead).wantOne(t, test.name)
 		answered := records.of(record.Answered).wantOne(t, test.name)
 		if atOnce := answered.At == taken.At; atOnce != test.atOnce {
-			t.Errorf("%s: taken at %v, answered at %v", test.name, taken.At, answered.At)
+			t.Errorf("%s: read accepted at %v and served at %v, want served at once: %v",
+				test.name, taken.At, answered.At, test.atOnce)
 		}
 	}
 }

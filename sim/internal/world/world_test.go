@@ -91,7 +91,8 @@ func runIn(t rapid.TB, c *World, config *Config, seed uint64) (trace, record.End
 	ending := c.Run()
 	last := records[len(records)-1]
 	if last.Kind != record.Finished || last.Ending != ending || last.Text != ending.String() {
-		t.Fatalf("the run ended %v, its last record is %+v", ending, last)
+		t.Fatalf("Run() = %q, but the last record is %+v; want a Finished record with that ending",
+			ending, last)
 	}
 	return records, ending
 }
@@ -143,7 +144,7 @@ func (s trace) kinds() (kinds []record.Kind) {
 func (s trace) wantOne(t *testing.T, what string) record.Record {
 	t.Helper()
 	if len(s) != 1 {
-		t.Fatalf("%s: %d records, want one: %+v", what, len(s), s)
+		t.Fatalf("%s: got %d records, want 1: %+v", what, len(s), s)
 	}
 	return s[0]
 }
@@ -152,7 +153,7 @@ func (s trace) wantOne(t *testing.T, what string) record.Record {
 func (s trace) wantNone(t *testing.T, what string) {
 	t.Helper()
 	if len(s) > 0 {
-		t.Fatalf("%s: %d records, the first %+v", what, len(s), s[0])
+		t.Fatalf("%s: got %d records, want 0; the first is %+v", what, len(s), s[0])
 	}
 }
 

@@ -86,7 +86,8 @@ func TestActionsFollowTheirWeights(t *testing.T) {
 				slack = 0
 			}
 			if got[action] < want-slack || got[action] > want+slack {
-				t.Errorf("%+v: none, puts, gets, deletes %v, want about %v", test.mix, got, test.want)
+				t.Errorf("%+v: got counts %v of none, put, get, and delete, want about %v",
+					test.mix, got, test.want)
 			}
 		}
 	}
@@ -99,11 +100,11 @@ func TestKeysAreTheConfigsAllEquallyLikely(t *testing.T) {
 	}
 	for _, key := range []string{"a", "b", "c"} {
 		if counts[key] < 850 || counts[key] > 1150 {
-			t.Errorf("key %s was asked for %d times of 3000", key, counts[key])
+			t.Errorf("key %s: got %d of 3000 requests, want about 1000", key, counts[key])
 		}
 	}
 	if len(counts) != 3 {
-		t.Errorf("%d keys were asked for, want 3: %v", len(counts), counts)
+		t.Errorf("got %d distinct keys, want 3: %v", len(counts), counts)
 	}
 }
 
@@ -116,7 +117,7 @@ func TestActionAndKeyAreDrawnApart(t *testing.T) {
 	}
 	for pair, count := range counts {
 		if count < 850 || count > 1150 {
-			t.Errorf("%s came %d times of 9000, want about 1000", pair, count)
+			t.Errorf("%s: got %d of 9000 requests, want about 1000", pair, count)
 		}
 	}
 	if len(counts) != 9 {
@@ -133,7 +134,7 @@ func TestNoTwoPutsWriteTheSameValue(t *testing.T) {
 		for _, r := range allRequests(newClient(number, config(120, client.Mix{Put: 1}), 1)) {
 			value := r.Operation.Value
 			if value == "" || written[value] {
-				t.Fatalf("client %d, request %d writes %q, as another did",
+				t.Fatalf("client %d, request %d: got value %q, want a unique, nonempty value",
 					number, r.Operation.Number, value)
 			}
 			written[value] = true
@@ -154,13 +155,13 @@ func TestARequestSaysTheSameToStoreAndHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 		if command != (kv.Command{Op: ops[o.Action], Key: o.Key, Value: o.Value}) {
-			t.Errorf("the store is told %+v, the history %v", command, o.String())
+			t.Errorf("got command %+v, want it to match the history's %v", command, o.String())
 		}
 		if o.Client != 7 || o.Number != uint32(i+1) || (o.Value != "") != (o.Action == record.Put) {
-			t.Errorf("request %d is %+v", i+1, o)
+			t.Errorf("got %+v, want request %d of client 7, with a value only for a put", o, i+1)
 		}
 		if o.Invoked != 0 || o.Returned != 0 || o.Outcome != 0 || o.Event != 0 {
-			t.Errorf("request %d has a past: %+v", i+1, o)
+			t.Errorf("new request %d is %+v, want no times, outcome, or event", i+1, o)
 		}
 	}
 }
@@ -184,10 +185,10 @@ func TestRequestsDependOnNothingButSeedAndNumber(t *testing.T) {
 		c.End(record.Outcome(1 + i%5)) // the outcomes possible without a session
 	}
 	if reflect.DeepEqual(allRequests(newClient(2, config(50, evenMix), 10)), want) {
-		t.Error("another seed gives the same requests")
+		t.Error("got the same requests with another seed, want different ones")
 	}
 	if summarize(allRequests(newClient(3, config(50, evenMix), 9))) == summarize(want) {
-		t.Error("another client makes the same requests")
+		t.Error("got the same requests from another client, want different ones")
 	}
 }
 
@@ -206,14 +207,14 @@ func TestThinkTimesFollowTheirDistribution(t *testing.T) {
 	for c.Remaining() > 0 {
 		think := c.Think()
 		if c.Think() != think {
-			t.Fatal("to ask how long it thinks changes how long it thinks")
+			t.Fatalf("second Think() = %v, want %v again", c.Think(), think)
 		}
 		seen[think]++
 		c.Begin()
 		c.End(record.OK)
 	}
 	if slices.Max(seen[:3]) != 0 || slices.Min(seen[3:]) < 120 {
-		t.Errorf("0 to 7 ns came up %v times, want 3 to 7 equally", seen)
+		t.Errorf("got counts %v of think times 0 to 7ns, want a uniform distribution over 3 to 7", seen)
 	}
 }
 
@@ -221,22 +222,22 @@ func TestAClientHasOneRequestOpen(t *testing.T) {
 	c := newClient(1, config(2, evenMix), 1)
 	wantState(t, "new", c, 2, 0)
 	first := c.Begin()
-	wantState(t, "asking", c, 1, 1)
+	wantState(t, "first request open", c, 1, 1)
 	c.End(record.OK)
-	wantState(t, "answered", c, 1, 0)
+	wantState(t, "first request done", c, 1, 0)
 	second := c.Begin()
-	wantState(t, "asking again", c, 0, 2)
+	wantState(t, "second request open", c, 0, 2)
 	c.End(record.Unknown)
 	wantState(t, "done", c, 0, 0)
 	if first.Operation.Number != 1 || second.Operation.Number != 2 {
-		t.Errorf("requests %d and %d", first.Operation.Number, second.Operation.Number)
+		t.Errorf("got request numbers %d and %d, want 1 and 2", first.Operation.Number, second.Operation.Number)
 	}
 }
 
 func wantState(t *testing.T, when string, c *testClient, left, open uint32) {
 	t.Helper()
 	if c.Remaining() != left {
-		t.Errorf("%s: %d left, want %d", when, c.Remaining(), left)
+		t.Errorf("%s: Remaining() = %d, want %d", when, c.Remaining(), left)
 	}
 	for number := range uint32(4) {
 		if want := number == open && open != 0; c.Accepts(number, 1, record.Unknown) != want {
@@ -256,11 +257,11 @@ func TestAClientKeepsToAServerThatAnswers(t *testing.T) {
 		c.Server = 4
 		c.Begin()
 		if c.Server != 4 {
-			t.Errorf("it asks %v, want n4", c.Server)
+			t.Errorf("got server %v after Begin, want n4", c.Server)
 		}
 		c.End(outcome)
 		if c.Server != want {
-			t.Errorf("%v: it goes on to ask %v, want %v", outcome, c.Server, want)
+			t.Errorf("after outcome %v: got server %v, want %v", outcome, c.Server, want)
 		}
 	}
 }
@@ -271,11 +272,12 @@ func TestAResetClientBehavesLikeANewOne(t *testing.T) {
 	c.Server = 3
 	c.Reset(2, config(9, evenMix), 6)
 	if c.Server != raft.None || c.Remaining() != 9 || c.Open() != 0 {
-		t.Errorf("a reset client asks %v, has %d left", c.Server, c.Remaining())
+		t.Errorf("after Reset: got server %v, %d remaining, and open request %d, want none, 9, and 0",
+			c.Server, c.Remaining(), c.Open())
 	}
 	want := allRequests(newClient(2, config(9, evenMix), 6))
 	if got := allRequests(c); !reflect.DeepEqual(got, want) {
-		t.Errorf("a reset client asks %v, a new one %v", got, want)
+		t.Errorf("after Reset: got requests %v, want %v as from a new client", got, want)
 	}
 }
 

@@ -55,11 +55,11 @@ func TestRequestsAreNumberedInTheirSession(t *testing.T) {
 	c.Lane.End(record.Unknown, 0) // the session stays open, and the sequence number is not reused
 	wantIn(4, 7, 3)
 	if outcome := c.receive(record.NoSession); outcome != record.NoSession {
-		t.Fatalf("the first and only attempt: %v", outcome)
+		t.Fatalf("first attempt: got outcome %v, want %v", outcome, record.NoSession)
 	}
 	c.Lane.End(record.NoSession, 0)
 	if r := c.Begin(); !r.OpensSession() || r.Operation.Number != 5 {
-		t.Fatalf("its session gone, it begins %+v", r)
+		t.Fatalf("after the session expired: got %+v, want request 5 to open a session", r)
 	}
 	c.Lane.End(c.receive(record.OK), 20)
 	wantIn(6, 20, 1)
@@ -84,7 +84,7 @@ func TestOpeningsShiftNoDraw(t *testing.T) {
 		c.Lane.End(record.NoSession, 0)
 	}
 	if summarize(asked) != summarize(plain) {
-		t.Errorf("%s, want %s", summarize(asked), summarize(plain))
+		t.Errorf("got requests %s, want %s", summarize(asked), summarize(plain))
 	}
 }
 
@@ -100,35 +100,35 @@ func TestWhatAClientConcludes(t *testing.T) {
 		events []event
 		want   record.Outcome
 	}{
-		{"an answer", []event{hear(record.KeyExists)}, record.KeyExists},
-		{"an answer at last", []event{silence, again, refusal, again, hear(record.OK)}, record.OK},
-		{"an answer while it pauses", []event{silence, hear(record.OK)}, record.OK},
-		{"refused once", []event{refusal, giveUp}, record.Rejected},
-		{"refused each time", []event{refusal, again, refusal, again, refusal, giveUp}, record.Rejected},
-		{"waits still", []event{giveUp}, record.Unknown},
-		{"waits again", []event{refusal, again, giveUp}, record.Unknown},
-		{"silence and refusals", []event{silence, again, refusal, giveUp}, record.Unknown},
-		{"refusals and silence", []event{refusal, again, silence, giveUp}, record.Unknown},
-		{"a copy was refused", []event{copied, refusal, giveUp}, record.Unknown},
-		{"a copy once", []event{copied, refusal, again, refusal, giveUp}, record.Unknown},
+		{"a response", []event{hear(record.KeyExists)}, record.KeyExists},
+		{"a response after retries", []event{silence, again, refusal, again, hear(record.OK)}, record.OK},
+		{"a response during backoff", []event{silence, hear(record.OK)}, record.OK},
+		{"rejected once", []event{refusal, giveUp}, record.Rejected},
+		{"rejected each time", []event{refusal, again, refusal, again, refusal, giveUp}, record.Rejected},
+		{"first attempt pending", []event{giveUp}, record.Unknown},
+		{"retry pending", []event{refusal, again, giveUp}, record.Unknown},
+		{"timeout, then rejection", []event{silence, again, refusal, giveUp}, record.Unknown},
+		{"rejection, then timeout", []event{refusal, again, silence, giveUp}, record.Unknown},
+		{"duplicated, then rejected", []event{copied, refusal, giveUp}, record.Unknown},
+		{"duplicated, then rejected twice", []event{copied, refusal, again, refusal, giveUp}, record.Unknown},
 		{"no session", []event{hear(record.NoSession)}, record.NoSession},
 		{"superseded", []event{hear(record.Superseded)}, record.Superseded},
-		{"no session any more", []event{silence, again, hear(record.NoSession)}, record.Unknown},
+		{"no session after a timeout", []event{silence, again, hear(record.NoSession)}, record.Unknown},
 		{"no session, late", []event{silence, hear(record.NoSession)}, record.Unknown},
-		{"no session after a refusal", []event{refusal, again, hear(record.NoSession)}, record.Unknown},
-		{"no session for a copy", []event{copied, hear(record.NoSession)}, record.Unknown},
+		{"no session after a rejection", []event{refusal, again, hear(record.NoSession)}, record.Unknown},
+		{"no session for a duplicate", []event{copied, hear(record.NoSession)}, record.Unknown},
 	} {
 		c := withSession(t, retryConfig(1))
 		c.Begin()
 		var got record.Outcome
 		for i, e := range test.events {
 			if got != 0 {
-				t.Errorf("%s: it knows %v before event %d", test.name, got, i)
+				t.Errorf("%s: got outcome %v before event %d, want none yet", test.name, got, i)
 			}
 			got = e(c)
 		}
 		if got != test.want {
-			t.Errorf("%s: it knows %v, want %v", test.name, got, test.want)
+			t.Errorf("%s: got outcome %v, want %v", test.name, got, test.want)
 		}
 	}
 }
@@ -142,10 +142,10 @@ func TestWhichOutcomesMatterToALane(t *testing.T) {
 		t.Helper()
 		for outcome := record.OK; outcome <= record.Superseded; outcome++ {
 			if got := c.Accepts(number, attempt, outcome); got != slices.Contains(heeds, outcome) {
-				t.Errorf("%s: heeds %v of attempt %d: %v", when, outcome, attempt, got)
+				t.Errorf("%s: Accepts(%v of attempt %d) = %v, want %v", when, outcome, attempt, got, !got)
 			}
 			if c.Accepts(number+1, attempt, outcome) || c.Accepts(0, attempt, outcome) {
-				t.Errorf("%s: heeds what is said of another request", when)
+				t.Errorf("%s: accepted an outcome of another request, want it ignored", when)
 			}
 		}
 	}
@@ -155,17 +155,19 @@ func TestWhichOutcomesMatterToALane(t *testing.T) {
 	everything := append([]record.Outcome{record.Rejected, record.Unknown}, answers...)
 	wantHeeds("at first", 1, everything...)
 	c.receive(record.Unknown)
-	wantHeeds("as it pauses", 1, answers...)
+	wantHeeds("during backoff", 1, answers...)
 	if !c.IsBackingOff(number) || c.IsBackingOff(number+1) || c.IsBackingOff(0) {
-		t.Error("it does not pause, or for another request")
+		t.Errorf("IsBackingOff() = %v for the open request, %v for the next, and %v for 0, want true, false, false",
+			c.IsBackingOff(number), c.IsBackingOff(number+1), c.IsBackingOff(0))
 	}
 	c.Retry()
-	wantHeeds("the second time, of the first", 1, answers...)
-	wantHeeds("the second time", 2, everything...)
+	wantHeeds("after a retry, for attempt 1", 1, answers...)
+	wantHeeds("after a retry", 2, everything...)
 	c.Lane.End(record.OK, 0)
 	wantHeeds("at the end", 2)
 	if c.IsBackingOff(number) || c.Open() != 0 || c.Attempt() != 0 {
-		t.Error("a request has ended, and is open")
+		t.Errorf("after End: IsBackingOff() = %v, Open() = %d, Attempt() = %d, want false, 0, 0",
+			c.IsBackingOff(number), c.Open(), c.Attempt())
 	}
 }
 
@@ -180,14 +182,14 @@ func TestWhichServerAClientAsks(t *testing.T) {
 		counts[l.Server]++
 	}
 	if len(counts) != 5 || counts[raft.None] > 0 {
-		t.Errorf("asked %v", counts)
+		t.Errorf("got first servers %v, want each of the 5", counts)
 	}
 	l.Server = 3
 	l.Begin()
 	l.HandleOutcome(record.Rejected, 5)
 	l.ChooseServer(l.Lane, raft.Servers(5))
 	if l.Server != 5 {
-		t.Errorf("told of n5, it asks %v", l.Server)
+		t.Errorf("after a hint: got server %v, want n5", l.Server)
 	}
 	l.Retry()
 	for _, reply := range []struct {
@@ -204,7 +206,7 @@ func TestWhichServerAClientAsks(t *testing.T) {
 			l.Server = 5
 		}
 		if len(counts) != 4 || counts[5] > 0 || counts[raft.None] > 0 {
-			t.Errorf("%+v: it tries %v, want the four others", reply, counts)
+			t.Errorf("%+v from n5: got servers %v, want the other four", reply, counts)
 		}
 	}
 	l.Server = raft.None
@@ -212,7 +214,7 @@ func TestWhichServerAClientAsks(t *testing.T) {
 		l.ChooseServer(l.Lane, raft.Servers(1))
 	}
 	if l.Server != 1 {
-		t.Errorf("of one server it asks %v", l.Server)
+		t.Errorf("cluster of one: got server %v, want n1", l.Server)
 	}
 }
 
@@ -229,12 +231,12 @@ func TestReadsGoAnywhere(t *testing.T) {
 		if l.Begin().Operation.Action == record.Get {
 			asked[l.Server]++
 		} else if l.Server != 2 {
-			t.Fatalf("a write goes to %v", l.Server)
+			t.Fatalf("got a write to %v, want n2", l.Server)
 		}
 		l.End(record.OK)
 	}
 	if len(asked) != 3 || min(asked[1], asked[2], asked[3]) < 20 {
-		t.Errorf("reads go to %v", asked)
+		t.Errorf("got reads per server %v, want at least 20 for each of 3", asked)
 	}
 }
 
@@ -242,13 +244,13 @@ func TestAClientThatIsToldTheLeaderDoesNotChoose(t *testing.T) {
 	l := newClient(1, retryConfig(2), 1)
 	l.ChooseServer(l.Lane, raft.Servers(5))
 	if l.Server != raft.None {
-		t.Errorf("it asks %v", l.Server)
+		t.Errorf("got server %v, want none", l.Server)
 	}
 	l.Server = 2
 	l.Begin()
 	l.HandleOutcome(record.Rejected, 4)
 	if l.Server != raft.None {
-		t.Errorf("refused, it follows a hint to %v, want to be told", l.Server)
+		t.Errorf("after a rejection with a hint: got server %v, want none", l.Server)
 	}
 }
 
@@ -261,37 +263,39 @@ func TestAScriptIsFollowed(t *testing.T) {
 	}
 	l := newClient(2, c, 1)
 	if l.Remaining() != 2 || c.RequestsOf(1) != 1 || c.RequestsOf(3) != 0 {
-		t.Errorf("%d left, want 2", l.Remaining())
+		t.Errorf("clients 1, 2, and 3 have %d, %d, and %d requests, want 1, 2, and 0",
+			c.RequestsOf(1), l.Remaining(), c.RequestsOf(3))
 	}
 	c.Others = true
 	if c.RequestsOf(2) != 2 || c.RequestsOf(3) != 9 {
-		t.Errorf("beside others, client 2 makes %d requests, want 2, and 3 makes %d, want 9",
+		t.Errorf("with Others: clients 2 and 3 have %d and %d requests, want 2 and 9",
 			c.RequestsOf(2), c.RequestsOf(3))
 	}
 	c.Others = false
 	if got := l.Client.Think(20); got != 30 {
-		t.Errorf("it waits for %v, want 30", got)
+		t.Errorf("Think(20) = %v, want 30ns", got)
 	}
 	l.ChooseServer(l.Lane, raft.Servers(5))
 	if l.Server != 4 {
-		t.Errorf("it asks %v, want n4", l.Server)
+		t.Errorf("got server %v, want n4", l.Server)
 	}
 	if o := l.Begin().Operation; o.String() != "put x=1" || o.Number != 1 {
-		t.Errorf("it asks for %v, number %d", o.String(), o.Number)
+		t.Errorf("got %v with number %d, want put x=1 with number 1", o.String(), o.Number)
 	}
 	l.End(record.OK)
 	if got := l.Client.Think(60); got != 0 {
-		t.Errorf("late, it waits for %v", got)
+		t.Errorf("overdue request: Think(60) = %v, want 0", got)
 	}
 	l.ChooseServer(l.Lane, raft.Servers(5))
 	if l.Server != 4 {
-		t.Errorf("answered by n4, it asks %v", l.Server)
+		t.Errorf("after a response from n4: got server %v, want n4", l.Server)
 	}
 	if o := l.Begin().Operation; o.String() != "delete x" || o.Number != 2 || l.Remaining() != 0 {
-		t.Errorf("it asks for %v, number %d, %d left", o.String(), o.Number, l.Remaining())
+		t.Errorf("got %v with number %d and %d remaining, want delete x, 2, and 0",
+			o.String(), o.Number, l.Remaining())
 	}
 	if other := newClient(3, c, 1); other.Remaining() != 0 {
-		t.Errorf("who is in no script has %d requests", other.Remaining())
+		t.Errorf("unscripted client has %d requests, want 0", other.Remaining())
 	}
 }
 
@@ -303,20 +307,20 @@ func TestAScriptChoosesTheServerOnlyForItsRequests(t *testing.T) {
 	l := newClient(1, c, 1)
 	l.ChooseServer(l.Lane, raft.Servers(5))
 	if l.Server != raft.None {
-		t.Errorf("for a session it asks %v", l.Server)
+		t.Errorf("opening a session: got server %v, want none", l.Server)
 	}
 	l.Server = 2
 	l.Begin()
 	l.Lane.End(l.receive(record.OK), 3)
 	l.ChooseServer(l.Lane, raft.Servers(5))
 	if l.Server != 4 {
-		t.Errorf("for its request it asks %v", l.Server)
+		t.Errorf("first attempt: got server %v, want n4", l.Server)
 	}
 	l.Begin()
 	l.receive(record.Unknown)
 	l.ChooseServer(l.Lane, raft.Servers(5))
 	if l.Server != raft.None {
-		t.Errorf("for its request, again, it asks %v", l.Server)
+		t.Errorf("retry: got server %v, want none", l.Server)
 	}
 }
 
@@ -326,19 +330,20 @@ func TestRequestsThatComeByThemselves(t *testing.T) {
 	var l client.Client
 	l.Reset(1, c, 1)
 	if !l.IsOpenLoop() {
-		t.Fatal("it waits for answers")
+		t.Fatal("IsOpenLoop() = false with arrivals, want true")
 	}
 	var sum vtime.Duration
 	for number := uint32(0); ; number++ {
 		gap, ok := l.Gap(0)
 		if !ok {
 			if number != 500 || l.Queued() != 500-c.LanesMax || l.Unsent(0) != 500 {
-				t.Errorf("%d came, %d are in line", number, l.Queued())
+				t.Errorf("got %d arrivals, %d queued, and %d unsent, want 500, %d, and 500",
+					number, l.Queued(), l.Unsent(0), 500-c.LanesMax)
 			}
 			break
 		}
 		if gap < 100 || gap > 200 {
-			t.Fatalf("a gap of %d", gap)
+			t.Fatalf("got a gap of %d, want 100 to 200", gap)
 		}
 		sum += gap
 		l.Arrive(vtime.Time(sum))
@@ -347,7 +352,7 @@ func TestRequestsThatComeByThemselves(t *testing.T) {
 		t.Errorf("the mean gap is %d, want 150", mean)
 	}
 	if newClient(1, config(5, evenMix), 1).IsOpenLoop() {
-		t.Error("a client without arrivals waits for no answer")
+		t.Error("IsOpenLoop() = true without arrivals, want false")
 	}
 }
 
@@ -362,20 +367,22 @@ func TestKeysByNumberAndValuesBySize(t *testing.T) {
 		v := r.Operation.Value
 		name := strings.TrimRight(v, ".")
 		if values[v] || !strings.HasPrefix(name, "c3-") || len(v) > 12 && len(v) > len(name) {
-			t.Fatalf("value %q", v)
+			t.Fatalf("got value %q, want a unique one that starts with c3- and is padded to at most 12 bytes",
+				v)
 		}
 		values[v] = true
 		lengths[len(v)]++
 	}
 	// Key k is expected 3000 / (4.499 k) times. The bounds are five standard deviations.
 	if n := counts["k1"]; n < 540 || n > 790 {
-		t.Errorf("k1 came %d times of 3000, want about 667", n)
+		t.Errorf("k1: got %d of 3000 requests, want about 667", n)
 	}
 	if n := counts["k10"]; n < 30 || n > 105 {
-		t.Errorf("k10 came %d times of 3000, want about 67", n)
+		t.Errorf("k10: got %d of 3000 requests, want about 67", n)
 	}
 	if len(counts) > 50 || counts["k0"] > 0 || counts["k51"] > 0 || len(lengths) < 5 {
-		t.Errorf("%d keys, lengths %v", len(counts), lengths)
+		t.Errorf("got keys %v and value lengths %v, want only k1 to k50 and at least 5 lengths",
+			counts, lengths)
 	}
 	c.Skew = nil
 	clear(counts)
@@ -383,7 +390,7 @@ func TestKeysByNumberAndValuesBySize(t *testing.T) {
 		counts[r.Operation.Key]++
 	}
 	if n := counts["k50"]; n < 25 || n > 100 || len(counts) != 50 {
-		t.Errorf("%d keys, k50 %d times of 3000, want about 60", len(counts), n)
+		t.Errorf("got %d keys and %d requests for k50, want 50 and about 60", len(counts), n)
 	}
 }
 

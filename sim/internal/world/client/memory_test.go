@@ -15,6 +15,6 @@ func TestValueSharesMemoryWithCommand(t *testing.T) {
 	c.ValueSize = random.Constantly(size)
 	r := newClient(1, c, 1).Begin()
 	if unsafe.StringData(r.Operation.Value) != unsafe.StringData(r.Command[len(r.Command)-size:]) {
-		t.Error("the value is a copy of that in the command")
+		t.Error("got a separate copy of the value, want it to share memory with the command")
 	}
 }

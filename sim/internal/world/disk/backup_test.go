@@ -27,11 +27,11 @@ func TestADiskIsPutBack(t *testing.T) {
 	wantTerms(t, d, 1, 1, 2)
 	d.WriteOffline(entries(4, 5))
 	if d.Issued() <= last {
-		t.Errorf("write %d has the number of an earlier one, %d", d.Issued(), last)
+		t.Errorf("got write number %d after Restore, want more than %d", d.Issued(), last)
 	}
 	d.Crash()
 	if got, err := d.Recover(); err != nil || got.Lacks != (raft.Loss{}) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("Recover() = %+v, %v; want no loss and no error", got, err)
 	}
 	wantTerms(t, d, 1, 1, 2, 5)
 }

@@ -29,7 +29,7 @@ func TestASlowDiskTakesLonger(t *testing.T) {
 		slow.SetCondition(disk.Condition{}) // only the condition at the start of a sync matters
 		more := int64(got - want)
 		if i%2 == 0 && more != 0 || i%2 == 1 && (more < 1000 || more > 1009) {
-			t.Fatalf("sync %d takes %d ns more", number, more)
+			t.Fatalf("sync %d took %dns longer, want 1000 to 1009 on a slow disk and otherwise 0", number, more)
 		}
 		if more != 0 {
 			seen[more-1000]++
@@ -41,11 +41,11 @@ func TestASlowDiskTakesLonger(t *testing.T) {
 		slow.CompleteSync(number)
 	}
 	if alike > 100 { // expect one in eleven if the two draws are independent
-		t.Errorf("%d of 500 syncs take longer by what they take anyway", alike)
+		t.Errorf("got %d of 500 delays that equal the offset of the base latency, want at most 100", alike)
 	}
 	for length, count := range seen { // expect 50 each, within five standard deviations
 		if count < 16 || count > 84 {
-			t.Errorf("%d syncs of 500 take %d ns more", count, 1000+length)
+			t.Errorf("got %d of 500 syncs that took %dns longer, want about 50", count, 1000+length)
 		}
 	}
 }
@@ -64,8 +64,8 @@ func TestAStalledDiskCompletesNothing(t *testing.T) {
 		d.CompleteSync(number)
 		d.Write(entries(2, 1)) // writes can still be issued
 		if d.Stable() != 0 || d.Issued() != 2 || d.WantsSync() || d.Syncing() != number {
-			t.Fatalf("stable %d of %d, wants a sync %v, sync %d is under way",
-				d.Stable(), d.Issued(), d.WantsSync(), d.Syncing())
+			t.Fatalf("Stable() = %d, Issued() = %d, WantsSync() = %v, Syncing() = %d, want 0, 2, false, %d",
+				d.Stable(), d.Issued(), d.WantsSync(), d.Syncing(), number)
 		}
 		wantTerms(t, d)
 		stall(d) // a repeated stall has no effect
@@ -73,7 +73,8 @@ func TestAStalledDiskCompletesNothing(t *testing.T) {
 		clearFaults(d)
 		wantTerms(t, d, 1)
 		if d.Stable() != 1 || !d.WantsSync() || d.Syncing() != 0 {
-			t.Fatalf("stable %d, wants a sync %v", d.Stable(), d.WantsSync())
+			t.Fatalf("Stable() = %d, WantsSync() = %v, Syncing() = %d, want 1, true, 0",
+				d.Stable(), d.WantsSync(), d.Syncing())
 		}
 		d.CompleteSync(number)
 		sync(d)
@@ -133,7 +134,7 @@ func TestConditionsEndWithTheRun(t *testing.T) {
 	takes, number := d.Sync()
 	d.CompleteSync(number)
 	if takes >= 1000 {
-		t.Errorf("a sync of the next run takes %v", takes)
+		t.Errorf("sync after Reset took %v, want less than 1µs", takes)
 	}
 	wantTerms(t, d, 1)
 }

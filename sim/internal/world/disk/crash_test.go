@@ -19,7 +19,7 @@ var crashes = []struct {
 		d.Write(entries(1, 1))
 		d.Write(entries(2, 2))
 	}, nil, []raft.Term{1, 2}},
-	{"a sync is under way", func(d *disk.Disk) {
+	{"a sync is in progress", func(d *disk.Disk) {
 		d.Write(entries(1, 1))
 		d.Sync()
 	}, nil, []raft.Term{1}},
@@ -95,7 +95,7 @@ func TestASyncFromBeforeACrashHasNoEffect(t *testing.T) {
 	d.CompleteSync(old)
 	wantTerms(t, d)
 	if d.WantsSync() {
-		t.Fatal("the old sync ended the new one")
+		t.Fatal("WantsSync() = true after the old sync completed, want false while the new one is in progress")
 	}
 	d.CompleteSync(newer)
 	wantTerms(t, d, 2)
@@ -109,13 +109,13 @@ func TestNumbersAreNeverUsedAgain(t *testing.T) {
 		first := begin(d)
 		d.Crash()
 		if d.Issued() != 2 || d.Stable() != 2 {
-			t.Fatalf("after a crash %d are issued, %d stable, want 2 and 2", d.Issued(), d.Stable())
+			t.Fatalf("after a crash: Issued() = %d, Stable() = %d, want 2 and 2", d.Issued(), d.Stable())
 		}
 		if number := d.Write(hardState(1, 1)); number != 3 {
 			t.Fatalf("the write after the crash has number %d, want 3", number)
 		}
 		if second := begin(d); second == first {
-			t.Fatalf("two syncs have number %d", second)
+			t.Fatalf("got sync number %d again after the crash, want a new one", second)
 		}
 	}
 }
@@ -127,14 +127,14 @@ func TestACrashLeavesTheDiskReady(t *testing.T) {
 	d.Write(entries(2, 1))
 	d.Crash()
 	if d.WantsSync() {
-		t.Fatal("what was lost still wants a sync")
+		t.Fatal("WantsSync() = true after a crash, want false")
 	}
 	d.Crash()
 	d.Write(entries(1, 4))
 	sync(d)
 	wantTerms(t, d, 4)
 	if d.Stable() != d.Issued() {
-		t.Fatalf("stable %d of %d", d.Stable(), d.Issued())
+		t.Fatalf("Stable() = %d, want %d", d.Stable(), d.Issued())
 	}
 }
 
@@ -154,7 +154,7 @@ func TestACrashKeepsWhatASnapshotThatWaitsReplaces(t *testing.T) {
 		d.CompleteSync(number)
 		d.Crash()
 		if kept := len(d.Durable().Entries); kept != before+1 {
-			t.Fatalf("%d of %d entries are left", kept, before+1)
+			t.Fatalf("got %d entries after the crash, want %d", kept, before+1)
 		}
 	}
 }

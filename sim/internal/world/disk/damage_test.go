@@ -40,7 +40,7 @@ func (m *damageMachine) Check(*rapid.T)         {}
 
 func (m *damageMachine) Rot(t *rapid.T) {
 	if !m.injectDamage {
-		t.Skip("nothing rots")
+		t.Skip("damage is disabled")
 	}
 	m.damaged = true
 	for range rapid.IntRange(1, 4).Draw(t, "times") {
@@ -50,7 +50,7 @@ func (m *damageMachine) Rot(t *rapid.T) {
 
 func (m *damageMachine) FaultNextWrite(t *rapid.T) {
 	if !m.injectDamage {
-		t.Skip("no write goes astray")
+		t.Skip("damage is disabled")
 	}
 	m.damaged = true
 	m.disk.FaultNextWrite(disk.WriteFault(rapid.IntRange(1, 2).Draw(t, "how")))
@@ -67,7 +67,7 @@ func (m *damageMachine) Crash(t *rapid.T) {
 		return
 	}
 	if !m.injectDamage && m.disk.IsDamaged() {
-		t.Fatal("the disk counts as damaged after a mere crash")
+		t.Fatal("IsDamaged() = true after only a crash, want false")
 	}
 	m.checkRecovery(t, promised, back)
 	m.damaged = false
@@ -87,7 +87,7 @@ func (m *damageMachine) checkRecovery(t *rapid.T, promised raft.Durable, back jo
 		return
 	}
 	if !m.damaged {
-		t.Fatalf("%+v was durable, and nothing has happened to the disk since: it gives back %+v", promised, back)
+		t.Fatalf("undamaged disk: recovered %+v, want the durable %+v", back, promised)
 	}
 	m.seen.lacking++
 	had := modelEnd(&promised)
@@ -96,7 +96,7 @@ func (m *damageMachine) checkRecovery(t *rapid.T, promised raft.Durable, back jo
 	}
 	later := back.Lacks.Term >= had.Term // the sync in progress may have completed
 	if back.Lacks.LogState != had && !later && journal.End(&back.Durable) != had {
-		t.Fatalf("%+v was durable, and the disk gives back %+v", promised, back)
+		t.Fatalf("recovered %+v, want the durable %+v or a report of its loss", back, promised)
 	}
 	back.Lacks, promised.Lacks = raft.Loss{}, raft.Loss{}
 	known := back.HardState == promised.HardState
@@ -105,7 +105,7 @@ func (m *damageMachine) checkRecovery(t *rapid.T, promised raft.Durable, back jo
 		known = known || w.status == syncing && w.out.HardState == back.HardState
 	}
 	if !known {
-		t.Fatalf("%+v was durable, and the disk gives back %+v", promised.HardState, back.HardState)
+		t.Fatalf("recovered %+v, want the durable %+v", back.HardState, promised.HardState)
 	}
 }
 
@@ -145,7 +145,8 @@ func TestADamagedDiskLosesNothingSilently(t *testing.T) {
 		}
 	}
 	if !testing.Short() && min(seen.whole/10, seen.lacking, 10*seen.refused, seen.spared) < 50 {
-		t.Errorf("too little has happened: %+v", seen)
+		t.Errorf("got recovery outcomes %+v, want at least 500 whole, 50 lacking, 5 refused, and 50 spared",
+			seen)
 	}
 }
 
@@ -181,11 +182,11 @@ func TestDamagedWritesThatWereNotNeededStayUnneeded(t *testing.T) {
 		want := journal.End(&back.Durable)
 		d.Crash()
 		if back, err = d.Recover(); err != nil || journal.End(&back.Durable) != want {
-			t.Errorf("seed %d: the log ended with %v, and now with %v: %v",
-				seed, want, journal.End(&back.Durable), err)
+			t.Errorf("seed %d: second recovery: got last entry %v and error %v, want %v and no error",
+				seed, journal.End(&back.Durable), err, want)
 		}
 	}
 	if repaired < runs/2 {
-		t.Errorf("only %d disks could be read", repaired)
+		t.Errorf("recovered %d disks, want at least %d", repaired, runs/2)
 	}
 }

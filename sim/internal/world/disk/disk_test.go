@@ -88,18 +88,18 @@ func mustPanic(t *testing.T, what string, f func()) {
 func TestAWriteIsDurableOnlyWhenItsSyncIsDone(t *testing.T) {
 	d := newDisk(losing)
 	if number := d.Write(entries(1, 1)); number != 1 {
-		t.Fatalf("the first write has number %d", number)
+		t.Fatalf("the first write has number %d, want 1", number)
 	}
 	wantTerms(t, d)
 	sync := begin(d)
 	wantTerms(t, d)
 	if d.Stable() != 0 {
-		t.Fatalf("write %d counts as durable during the sync", d.Stable())
+		t.Fatalf("Stable() = %d during the sync, want 0", d.Stable())
 	}
 	d.CompleteSync(sync)
 	wantTerms(t, d, 1)
 	if d.Stable() != 1 || d.WantsSync() {
-		t.Fatalf("stable %d, wants a sync %v", d.Stable(), d.WantsSync())
+		t.Fatalf("Stable() = %d, WantsSync() = %v, want 1 and false", d.Stable(), d.WantsSync())
 	}
 }
 
@@ -112,30 +112,31 @@ func TestWritesDuringASyncWaitForTheNext(t *testing.T) {
 	d.Write(entries(2, 1))
 	d.Write(hardState(2, 3))
 	if d.WantsSync() {
-		t.Fatal("a second sync is wanted while the first is under way")
+		t.Fatal("WantsSync() = true during a sync, want false")
 	}
 	d.CompleteSync(first)
 	wantTerms(t, d, 1)
 	wantHardState(t, d, 0, raft.None)
 	if d.Stable() != 1 || d.Issued() != 3 || !d.WantsSync() {
-		t.Fatalf("stable %d of %d, wants a sync %v", d.Stable(), d.Issued(), d.WantsSync())
+		t.Fatalf("Stable() = %d, Issued() = %d, WantsSync() = %v, want 1, 3, true",
+			d.Stable(), d.Issued(), d.WantsSync())
 	}
 	sync(d)
 	wantTerms(t, d, 1, 1)
 	wantHardState(t, d, 2, 3)
 	if d.Stable() != 3 {
-		t.Fatalf("stable %d, want 3", d.Stable())
+		t.Fatalf("Stable() = %d, want 3", d.Stable())
 	}
 }
 
 func TestSyncOfNothingOrTwoAtATimePanics(t *testing.T) {
 	d := newDisk(losing)
-	mustPanic(t, "a sync of nothing", func() { d.Sync() })
+	mustPanic(t, "a sync without writes", func() { d.Sync() })
 	d.Write(hardState(1, 1))
 	d.Sync()
 	mustPanic(t, "a second sync", func() { d.Sync() })
 	d.Write(hardState(2, 1))
-	mustPanic(t, "a second sync, with something to do", func() { d.Sync() })
+	mustPanic(t, "a second sync with a pending write", func() { d.Sync() })
 }
 
 // TestASyncCompletesOnce checks that a repeated completion of a sync does not complete the next
@@ -159,7 +160,7 @@ func TestTheSyncUnderWay(t *testing.T) {
 	want := func(number uint64) {
 		t.Helper()
 		if d.Syncing() != number {
-			t.Errorf("sync %d is under way, want %d", d.Syncing(), number)
+			t.Errorf("Syncing() = %d, want %d", d.Syncing(), number)
 		}
 	}
 	want(0)
@@ -225,12 +226,12 @@ func TestEntriesReplaceWhatFollowed(t *testing.T) {
 func TestPersistenceNamesTheLastDurableEntry(t *testing.T) {
 	d := newDisk(losing)
 	if got := d.Persistence(); got != (raft.Persistence{}) {
-		t.Fatalf("an empty disk holds %+v", got)
+		t.Fatalf("empty disk: Persistence() = %+v, want zero", got)
 	}
 	d.Write(hardState(4, 2))
 	d.Write(entries(1, 1, 3))
 	if got := d.Persistence(); got != (raft.Persistence{}) {
-		t.Fatalf("before the sync the disk holds %+v", got)
+		t.Fatalf("before the sync: Persistence() = %+v, want zero", got)
 	}
 	sync(d)
 	want := raft.Persistence{
@@ -285,7 +286,7 @@ func TestSyncTimesFollowTheirDistribution(t *testing.T) {
 		d.CompleteSync(number)
 	}
 	if slices.Contains(seen[10:], 0) {
-		t.Fatalf("of 500 syncs %v took 10, 11 ... 20 ns", seen[10:])
+		t.Fatalf("got counts %v of sync times 10 to 20ns, want each time at least once", seen[10:])
 	}
 }
 
@@ -319,7 +320,7 @@ func TestAResetDiskBehavesLikeANewOne(t *testing.T) {
 	fresh := new(disk.Disk)
 	fresh.Reset(&losing, stream(7))
 	if got, want := exercise(used), exercise(fresh); !reflect.DeepEqual(got, want) {
-		t.Fatalf("a used disk gives\n%+v, a new one\n%+v", got, want)
+		t.Fatalf("after Reset: got\n%+v, want as on a new disk\n%+v", got, want)
 	}
 }
 

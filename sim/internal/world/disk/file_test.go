@@ -105,7 +105,7 @@ func TestFaultsAffectTheSnapshotFile(t *testing.T) {
 	}
 	d.SetCondition(disk.Condition{Failing: true})
 	if !d.FileSynced() || d.RenameSnapshotFile() || d.Failure() != disk.SyncFailed {
-		t.Errorf("failure %v, want a failed sync", d.Failure())
+		t.Errorf("got failure %v, want a failed sync", d.Failure())
 	}
 
 	d = newDisk(disk.Config{Capacity: 1})

@@ -14,7 +14,7 @@ var lying = disk.Config{LoseUnsynced: true, LieSync: random.One}
 func wantReported(t *testing.T, d *disk.Disk, want raft.Persistence) {
 	t.Helper()
 	if got := d.Persistence(); got != want {
-		t.Fatalf("the disk says %+v, want %+v", got, want)
+		t.Fatalf("Persistence() = %+v, want %+v", got, want)
 	}
 }
 
@@ -29,7 +29,8 @@ func TestALyingDiskSaysMoreThanItHolds(t *testing.T) {
 	}
 	wantReported(t, d, said)
 	if d.Stable() != 2 || d.WantsSync() {
-		t.Fatalf("stable %d, wants a sync %v: it seems to know that it lied", d.Stable(), d.WantsSync())
+		t.Fatalf("Stable() = %d, WantsSync() = %v, want 2 and false, as after a working sync",
+			d.Stable(), d.WantsSync())
 	}
 	wantTerms(t, d)
 	wantHardState(t, d, 0, raft.None)
@@ -107,7 +108,7 @@ func TestAnHonestSyncMakesLiesTrue(t *testing.T) {
 		wantTerms(t, d, 2, 2, 3)
 	}
 	if seen < 3 {
-		t.Fatalf("only %d lies are followed by the truth: %v", seen, pattern)
+		t.Fatalf("got %d lying syncs followed by a working one, want at least 3: %v", seen, pattern)
 	}
 }
 
@@ -130,7 +131,7 @@ func TestSyncsLieAtTheirRate(t *testing.T) {
 			}
 		}
 		if lied < 57 || lied > 143 {
-			t.Errorf("of %d syncs %d lie, want about 100", count, lied)
+			t.Errorf("got %d lying syncs of %d, want about 100", lied, count)
 		}
 	}
 	if both > 50 {
@@ -148,7 +149,7 @@ func TestALieTakesNoLessTime(t *testing.T) {
 		want, number := honest.Sync()
 		got, _ := liar.Sync()
 		if got != want {
-			t.Fatalf("sync %d takes %v, an honest one %v", number, got, want)
+			t.Fatalf("lying sync %d took %v, want %v like a working one", number, got, want)
 		}
 		honest.CompleteSync(number)
 		liar.CompleteSync(number)

@@ -116,7 +116,7 @@ func (m *diskMachine) write(t *rapid.T, out raft.Output) {
 func (m *diskMachine) add(t *rapid.T, number uint64, w modelWrite) {
 	m.writes = append(m.writes, w)
 	if number != uint64(len(m.writes)) {
-		t.Fatalf("write %d has number %d", len(m.writes), number)
+		t.Fatalf("got write number %d, want %d", number, len(m.writes))
 	}
 }
 
@@ -203,7 +203,7 @@ func (m *diskMachine) Sync(t *rapid.T) {
 	}
 	_, number := m.disk.Sync()
 	if slices.Contains(m.syncs, number) {
-		t.Fatalf("two syncs have number %d", number)
+		t.Fatalf("got sync number %d again, want a new one", number)
 	}
 	m.syncs = append(m.syncs, number)
 	m.syncing = true
@@ -212,7 +212,7 @@ func (m *diskMachine) Sync(t *rapid.T) {
 
 func (m *diskMachine) Complete(t *rapid.T) {
 	if !m.syncing {
-		t.Skip("no sync is under way")
+		t.Skip("no sync is in progress")
 	}
 	m.disk.CompleteSync(m.syncs[len(m.syncs)-1])
 	m.due = true
@@ -248,7 +248,7 @@ func (m *diskMachine) CompleteStale(t *rapid.T) {
 		stale = stale[:len(stale)-1]
 	}
 	if len(stale) == 0 {
-		t.Skip("no sync is over")
+		t.Skip("no sync has ended")
 	}
 	m.disk.CompleteSync(rapid.SampledFrom(stale).Draw(t, "sync"))
 }
@@ -273,7 +273,7 @@ func (m *diskMachine) Crash(t *rapid.T) {
 
 func (m *diskMachine) Reset(t *rapid.T) {
 	if len(m.writes) < 10 {
-		t.Skip("too young")
+		t.Skip("too few writes")
 	}
 	m.disk.Reset(&m.config, stream(1))
 	*m = diskMachine{disk: m.disk, config: m.config}
@@ -300,13 +300,13 @@ func (m *diskMachine) Check(t *rapid.T) {
 			m.disk.Issued(), m.disk.Stable(), len(m.writes), stable)
 	}
 	if wants := m.disk.WantsSync(); wants != (!m.syncing && pending > 0) {
-		t.Fatalf("wants a sync %v, with %d writes waiting, one under way %v",
-			wants, pending, m.syncing)
+		t.Fatalf("WantsSync() = %v, want %v with %d writes waiting and syncing %v",
+			wants, !wants, pending, m.syncing)
 	}
 	says := m.replay(claimed, durable)
 	attests := raft.Persistence{HardState: says.HardState, LogState: modelEnd(&says)}
 	if m.disk.Persistence() != attests {
-		t.Fatalf("attests %+v, want %+v", m.disk.Persistence(), attests)
+		t.Fatalf("Persistence() = %+v, want %+v", m.disk.Persistence(), attests)
 	}
 }
 
@@ -320,11 +320,11 @@ func (m *diskMachine) compareBytes(t *rapid.T) {
 		t.Fatal(err)
 	}
 	if !slices.Equal(taken.Entries, read.Entries) {
-		t.Fatalf("takes %+v, reads %+v", taken.Entries, read.Entries)
+		t.Fatalf("Read() has entries %+v, want %+v as from ReadBytes", taken.Entries, read.Entries)
 	}
 	taken.Entries, read.Entries = nil, nil
 	if !reflect.DeepEqual(taken, read) {
-		t.Fatalf("takes %+v, reads %+v", taken, read)
+		t.Fatalf("Read() = %+v, want %+v as from ReadBytes", taken, read)
 	}
 }
 

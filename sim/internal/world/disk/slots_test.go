@@ -26,10 +26,10 @@ func TestLostSlotsAreNoted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if want := (raft.LogState{Index: 3, Term: 1}); slotwise && r.Lacks.LogState != want {
-			t.Errorf("it lacks %+v, want %+v", r.Lacks, want)
+			t.Errorf("log of slots: got loss %+v, want %+v", r.Lacks, want)
 		}
 		if !slotwise && r.Lacks != (raft.Loss{}) {
-			t.Errorf("a log that ends as it did lacks %+v", r.Lacks)
+			t.Errorf("ordinary log with the same last entry: got loss %+v, want none", r.Lacks)
 		}
 	}
 }

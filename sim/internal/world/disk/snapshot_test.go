@@ -147,7 +147,7 @@ func TestASteadyDiskOfSnapshotsDoesNotGrow(t *testing.T) {
 			sync(d)
 			next += 3
 		}); n > 1 {
-			t.Errorf("lying %v: a snapshot and its cut allocate %v times, want one: it", lie, n)
+			t.Errorf("lie_sync %v: a snapshot and compaction allocate %v times, want at most 1", lie, n)
 		}
 	}
 }

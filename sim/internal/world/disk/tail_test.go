@@ -45,7 +45,7 @@ func TestSomeSyncsAreSlow(t *testing.T) {
 		t.Errorf("%v of all syncs are slow, want %v", share, rate)
 	}
 	if mean := float64(more) / float64(slow); mean < 2000-29 || mean > 2000+29 {
-		t.Errorf("they take %v longer on average, want 2000", mean)
+		t.Errorf("slow syncs take %vns longer on average, want 2000", mean)
 	}
 }
 
@@ -77,7 +77,7 @@ func TestSyncsDoNotOverflow(t *testing.T) {
 	config := disk.Config{Fsync: long, Tail: random.LongTail{Rate: random.One, By: long}}
 	for _, condition := range []disk.Condition{{}, {Slow: long}, {Healed: true, Slow: long}} {
 		if got := syncDurations(config, condition, 1)[0]; vtime.Time(0).Add(got) != vtime.Never {
-			t.Errorf("%+v: a sync takes %d, want for ever", condition, got)
+			t.Errorf("%+v: a sync takes %d, want it to end at Never", condition, got)
 		}
 	}
 }

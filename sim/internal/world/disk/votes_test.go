@@ -39,7 +39,7 @@ func TestRecoveryNeverForgetsAVote(t *testing.T) {
 		}
 	}
 	if recovered < seeds*restarts/2 {
-		t.Errorf("only %d of %d restarts succeeded", recovered, seeds*restarts)
+		t.Errorf("%d of %d restarts succeeded, want at least half", recovered, seeds*restarts)
 	}
 }
 

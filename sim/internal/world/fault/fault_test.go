@@ -75,7 +75,7 @@ func TestFaultsInWords(t *testing.T) {
 		{fault.Fault{Do: 99}, "Verb(99) nobody"},
 	} {
 		if got := test.fault.String(); got != test.want {
-			t.Errorf("%q, want %q", got, test.want)
+			t.Errorf("String() = %q, want %q", got, test.want)
 		}
 	}
 }
@@ -98,10 +98,10 @@ func TestVerbsHaveNamesAndCounterparts(t *testing.T) {
 	if got := strings.Join(lasting, " "); got != "crash pause partition isolate cut slow_link clog loss "+
 		"duplicate slow_disk stall_disk slow_cpu clock_drift add_node remove_node replace_node promote "+
 		"disk_full io_error demote power_loss stall stall_store revert_disk" {
-		t.Errorf("%q last", got)
+		t.Errorf("got lasting verbs %q, want those listed in this test", got)
 	}
 	if got := record.Verb(0).String(); got != "Verb(0)" {
-		t.Errorf("no verb reads %q", got)
+		t.Errorf("Verb(0).String() = %q, want Verb(0)", got)
 	}
 }
 
@@ -166,7 +166,7 @@ func TestTargetsAreServersThatTheFaultCanStrike(t *testing.T) {
 		{partition(set(1)), 0},
 	} {
 		if got := allTargets(&test.fault, &view); got != test.want {
-			t.Errorf("%v strikes %b, want %b", test.fault.String(), got, test.want)
+			t.Errorf("%v: got targets %b, want %b", test.fault.String(), got, test.want)
 		}
 	}
 }
@@ -195,7 +195,7 @@ func TestThereMayBeNoTarget(t *testing.T) {
 		{find(record.Pause, fault.Random), &allDown},
 	} {
 		if got := allTargets(&test.fault, test.view); got != 0 {
-			t.Errorf("%v strikes %b, want nobody", test.fault.String(), got)
+			t.Errorf("%v: got targets %b, want none", test.fault.String(), got)
 		}
 	}
 }
@@ -209,13 +209,13 @@ func TestRandomTargetsAreEquallyLikely(t *testing.T) {
 		stream := random.NewStream(seed, random.Fault(2))
 		targets := f.Resolve(&view, stream)
 		if again := f.Resolve(&view, stream); again != targets {
-			t.Fatalf("the same fault strikes %b, then %b", targets, again)
+			t.Fatalf("same fault and seed: got targets %b, then %b, want the same", targets, again)
 		}
 		hits[targets.Next(raft.None)]++
 	}
 	for id, count := range hits[1:6] {
 		if count < 850 || count > 1150 {
-			t.Errorf("n%d was struck %d times of 5000, want about 1000", id+1, count)
+			t.Errorf("n%d was the target %d times of 5000, want about 1000", id+1, count)
 		}
 	}
 }
@@ -230,7 +230,7 @@ func TestNamesForThoseThatReplace(t *testing.T) {
 		all := raft.Servers(5)
 		view := fault.View{Members: all, Membership: raft.Membership{Voters: all}, Joiner: joiner}
 		if got := allTargets(&f, &view); got != want {
-			t.Errorf("the next is %v: replaces %v, want %v", joiner, got, want)
+			t.Errorf("next unused ID %v: got targets %v, want %v", joiner, got, want)
 		}
 	}
 }

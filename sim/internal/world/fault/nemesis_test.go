@@ -67,10 +67,10 @@ func TestKindsAreWhatLastsOrIsDoneAtOnceAndPatterns(t *testing.T) {
 		"power_loss aimed_crash churn]"
 	isLater := func(k fault.Kind) bool { return k > fault.Kind(record.RevertDisk) && k < fault.Bridge }
 	if got := fmt.Sprint(slices.DeleteFunc(fault.Kinds(), isLater)); got != want {
-		t.Errorf("%s, want %s", got, want)
+		t.Errorf("Kinds() = %s, want %s", got, want)
 	}
 	if got := fault.KindCount.String(); got != fmt.Sprintf("Kind(%d)", uint8(fault.KindCount)) {
-		t.Errorf("no kind is %q", got)
+		t.Errorf("KindCount.String() = %q, want Kind(%d)", got, uint8(fault.KindCount))
 	}
 }
 
@@ -118,11 +118,11 @@ func TestANemesisLeavesAMajority(t *testing.T) {
 				left := (up &^ targets).Len()
 				switch {
 				case targets == 0 || targets&^up != 0:
-					t.Fatalf("%v strikes whom it cannot: %b are up", f, up)
+					t.Fatalf("got %v, want targets among the running servers %b", f, up)
 				case f.SpareMajority != (f.When != coverage.Condition{} && !plan.Majority):
-					t.Fatalf("%+v spares a majority, or does not", f)
+					t.Fatalf("%+v: SpareMajority = %v, want %v", f, f.SpareMajority, !f.SpareMajority)
 				case !plan.Majority && left < majorityOf(servers):
-					t.Fatalf("%v leaves %d of %d", f, left, servers)
+					t.Fatalf("%v leaves %d of %d servers running, want a majority", f, left, servers)
 				case plan.Majority && targets.Len() == servers && servers > 3:
 					most++
 				}
@@ -133,7 +133,7 @@ func TestANemesisLeavesAMajority(t *testing.T) {
 		})
 	})
 	if !testing.Short() && (most == 0 || spared == 0) {
-		t.Errorf("all went down %d times, nobody was struck %d times", most, spared)
+		t.Errorf("got %d faults on all servers and %d draws without a fault, want some of each", most, spared)
 	}
 }
 
@@ -155,7 +155,7 @@ func TestKindsFollowTheirWeights(t *testing.T) {
 	for _, verb := range record.Verbs() {
 		want := times * int(weights[verb]) / 10
 		if d := counts[verb] - want; d*d > 36*want {
-			t.Errorf("%v came %d times, want about %d", verb, counts[verb], want)
+			t.Errorf("got %v %d times, want about %d", verb, counts[verb], want)
 		}
 	}
 }
@@ -183,12 +183,12 @@ func TestASwarmSwitchesKindsOff(t *testing.T) {
 		})
 		for verb := range counts {
 			if plan.Kinds[verb] == 0 {
-				t.Fatalf("seed %d: %v comes, and has no weight", seed, verb)
+				t.Fatalf("seed %d: got %v, want only kinds with a weight", seed, verb)
 			}
 			on[verb]++
 		}
 		if len(counts) == 0 {
-			t.Fatalf("seed %d: nothing comes", seed)
+			t.Fatalf("seed %d: got no faults, want some", seed)
 		}
 		if len(counts) == 1 {
 			alone++
@@ -196,16 +196,16 @@ func TestASwarmSwitchesKindsOff(t *testing.T) {
 	}
 	for _, verb := range few {
 		if on[verb] < 160 || on[verb] > 260 { // about half, plus seeds that disable all kinds and re-enable this one
-			t.Errorf("%v comes in %d of %d seeds", verb, on[verb], seeds)
+			t.Errorf("got %v in %d of %d seeds, want 160 to 260", verb, on[verb], seeds)
 		}
 	}
 	// With four kinds, exactly one is enabled in 4 of 16 seeds. In another 1 of 16, all are
 	// disabled and one is then enabled again.
 	if alone < 80 || alone > 170 {
-		t.Errorf("%d of %d seeds have one kind", alone, seeds)
+		t.Errorf("%d of %d seeds have exactly one kind, want 80 to 170", alone, seeds)
 	}
 	if len(paces) != 16 {
-		t.Errorf("swarms have %d paces, want 16", len(paces))
+		t.Errorf("got %d distinct intervals between faults, want 16", len(paces))
 	}
 }
 
@@ -223,12 +223,12 @@ func TestWhenANemesisDraws(t *testing.T) {
 		n.Reset(plan, rapid.Uint64().Draw(t, "seed"))
 		for n.Next() != vtime.Never {
 			if n.Next() < before.Add(vtime.Millisecond) || n.Next() >= plan.Stop {
-				t.Fatalf("it draws at %v, after %v, and stops at %v", n.Next(), before, plan.Stop)
+				t.Fatalf("Next() = %v, want at least 1ms after %v and before %v", n.Next(), before, plan.Stop)
 			}
 			before = n.Next()
 			for _, f := range n.Draw(nil, situation(5)) {
 				if f.AtMoment() && f.At < before {
-					t.Fatalf("at %v it draws %+v", before, f)
+					t.Fatalf("at %v: got %+v, want no fault in the past", before, f)
 				}
 			}
 		}
@@ -236,7 +236,7 @@ func TestWhenANemesisDraws(t *testing.T) {
 	var n fault.Nemesis
 	n.Reset(nil, 1)
 	if n.Next() != vtime.Never {
-		t.Errorf("no nemesis draws at %v", n.Next())
+		t.Errorf("without a plan: Next() = %v, want Never", n.Next())
 	}
 	never := uniformPlan()
 	never.Every = random.Constantly(random.MaxSample)
@@ -244,7 +244,7 @@ func TestWhenANemesisDraws(t *testing.T) {
 	for seed := range uint64(50) {
 		n.Reset(never, seed)
 		if n.Next() <= 0 {
-			t.Errorf("seed %d: it draws at %v", seed, n.Next())
+			t.Errorf("seed %d: Next() = %v with the longest interval, want a positive time", seed, n.Next())
 		}
 	}
 }
@@ -266,10 +266,10 @@ func TestANemesisRepeats(t *testing.T) {
 	for seed := range uint64(30) {
 		first := draw(&used, seed)
 		if again := draw(new(fault.Nemesis), seed); !reflect.DeepEqual(first, again) {
-			t.Fatalf("seed %d draws otherwise the second time", seed)
+			t.Fatalf("seed %d: a reused nemesis generated %v, want %v like a new one", seed, first, again)
 		}
 		if reflect.DeepEqual(first, before) {
-			t.Fatalf("seed %d draws what the one before does", seed)
+			t.Fatalf("seed %d: got the same faults as with the previous seed, want different ones", seed)
 		}
 		before = first
 	}
@@ -287,18 +287,18 @@ func TestLeasesBoundTheClocks(t *testing.T) {
 				f := &faults[i]
 				if f.Do == record.ClockJump || f.Drift < -rho || f.Drift > rho ||
 					rho == 0 && f.Do == record.ClockDrift {
-					t.Fatalf("rho %d: %+v", rho, f)
+					t.Fatalf("rho %d: got %+v, want no clock jump and no drift beyond rho", rho, f)
 				}
 				most = max(most, f.Drift)
 			}
 		})
 		if want := min(rho, second/5); most < want/2 {
-			t.Errorf("rho %d: no clock drifts by more than %d", rho, most)
+			t.Errorf("rho %d: got a max drift of %d, want at least %d", rho, most, want/2)
 		}
 		plan.Kinds = fault.Weights{}
 		plan.Kinds[record.ClockJump] = 1
 		forEachDraw(plan, 1, 10, situation(5), func(_ vtime.Time, faults []fault.Fault) {
-			t.Errorf("%+v were drawn, with nothing to draw", faults)
+			t.Errorf("got %+v from a plan with only clock jumps, want no faults", faults)
 		})
 	}
 }
@@ -330,7 +330,8 @@ func TestWhatIsDrawnHasItsShape(t *testing.T) {
 			}, kind)
 			needsThree := kind == fault.Bridge || kind == fault.Kind(record.Demote)
 			if few := alone || servers < 3 && needsThree; few != (drawn == 0) {
-				t.Errorf("%d servers: %v was drawn %d times", servers, kind, drawn)
+				t.Errorf("%d servers: got %v %d times, want none exactly if the cluster is too small for it",
+					servers, kind, drawn)
 			}
 		}
 	}
@@ -344,7 +345,8 @@ func TestMovesOfChurn(t *testing.T) {
 		plan.Kinds = fault.Weights{fault.Churn: 1}
 		forEachDraw(plan, uint64(servers), 100, situation(servers), func(at vtime.Time, faults []fault.Fault) {
 			if faults[0].Do != record.Heal || faults[0].At < at {
-				t.Fatalf("%d servers: the move at %v begins with %+v", servers, at, faults[0])
+				t.Fatalf("%d servers: the move at %v begins with %+v, want a heal at or after that time",
+					servers, at, faults[0])
 			}
 			for _, f := range faults[1:] {
 				separated++
@@ -352,12 +354,14 @@ func TestMovesOfChurn(t *testing.T) {
 				isBad := func(g raft.ServerSet) bool { return g == 0 || g == members || g&^members != 0 }
 				if f.For <= 0 || f.At != faults[0].At || slices.ContainsFunc(f.Groups, isBad) ||
 					isLink == (f.Do == record.Partition) {
-					t.Fatalf("%d servers: %+v", servers, f)
+					t.Fatalf("%d servers: got %+v, want an expiring partition or link fault that begins with the heal",
+						servers, f)
 				}
 			}
 		})
 		if (separated > 0) != (servers > 1) {
-			t.Errorf("%d servers: %d faults separate servers", servers, separated)
+			t.Errorf("%d servers: got %d network faults, want some exactly if there are several servers",
+				servers, separated)
 		}
 	}
 }
@@ -377,7 +381,8 @@ func TestHowFewVotersAreLeft(t *testing.T) {
 			})
 			spare := voters > 3 || majority && voters > 1
 			if learner := raft.SetOf(raft.ServerID(voters + 1)); (leave&^learner != 0) != spare {
-				t.Errorf("majority %v: of %d voters and %v, %v are to leave", majority, voters, learner, leave)
+				t.Errorf("majority %v, %d voters, learner %v: got removals of %v, want a voter among them: %v",
+					majority, voters, learner, leave, spare)
 			}
 		}
 	}
@@ -404,7 +409,8 @@ func TestCrashesAimedAtAWholeLog(t *testing.T) {
 			}
 		})
 		if aimed < 30*int(lost) || aimed > 70*int(lost) {
-			t.Errorf("%d logs are damaged: %d of 100 crashes wait until one is whole", lost, aimed)
+			t.Errorf("%d damaged logs: %d of 100 crashes wait for a log repair, want %d to %d",
+				lost, aimed, 30*lost, 70*lost)
 		}
 	}
 }
@@ -417,41 +423,41 @@ func shapeError(kind fault.Kind, f *fault.Fault, at vtime.Time, members raft.Ser
 	case f.Do == record.AddNode:
 		named = true // the target is the new server
 	case f.Do.ChangesMembership() && f.For != 0:
-		return "it is given up"
+		return "membership change has a duration"
 	case f.Do == faultverb.Action && (!named || f.Call != "snapshot" || f.Node.Servers.Has(f.Peer)):
 		return "it has a wrong receiver, name, or peer"
 	case f.Do.ChangesMembership(), f.Do == faultverb.Action:
 	case f.Do.Lasts() != (f.For > 0):
-		return "it lasts, or does not"
+		return "duration does not fit the verb"
 	case kind < fault.Bridge && f.Do != record.Verb(kind) && members.Len() > 1:
-		return "it is another verb"
+		return "verb differs from the kind"
 	case kind != fault.AimedCrash && kind != fault.Swizzle && f.At != at:
-		return "it does not begin now"
+		return "start time differs from the time of the draw"
 	case f.Do != record.Partition && named == link:
-		return "it strikes nobody, or twice"
+		return "want either target servers or a link"
 	}
 	switch kind {
 	case fault.Kind(record.RemoveNode), fault.Kind(record.Promote):
 		learner, last := raft.SetOf(raft.ServerID(members.Len())), members.Len() == 2
 		if (last || f.Do == record.Promote) && f.Node.Servers != learner {
-			return "it takes the last voter, or gives a vote to one that has it"
+			return "removes the last voter or promotes a voter"
 		}
 	case fault.Kind(record.Demote):
 		if f.Node.Servers.Has(raft.ServerID(members.Len())) {
-			return "it takes a vote from one that has none"
+			return "demotes a learner"
 		}
 	case fault.Kind(record.TransferLeader):
 		if f.Node.Servers.Len() != 1 || f.Node.Servers.Has(1) {
-			return "it hands over to nobody else"
+			return "transfer target is not a single server other than the leader"
 		}
 	case fault.Kind(record.Partition):
 		if len(f.Groups) != 1 || f.Groups[0] == 0 || members&^f.Groups[0] == 0 {
-			return "it parts nobody"
+			return "partition does not split the cluster in two"
 		}
 	case fault.Bridge:
 		if f.Groups[0]&f.Groups[1] == 0 || (f.Groups[0]&f.Groups[1]).Len() != 1 || f.Groups[0]|f.Groups[1] != members ||
 			f.Groups[0] == members || f.Groups[1] == members {
-			return "it is no bridge"
+			return "groups do not cover the cluster and share exactly one server"
 		}
 	case fault.Swizzle:
 		// Clogs begin in the first half of the period and end in the second.
@@ -461,7 +467,7 @@ func shapeError(kind fault.Kind, f *fault.Fault, at vtime.Time, members raft.Ser
 		}
 	case fault.AimedCrash:
 		if f.When.Nth <= 10 || f.When.Nth > 13 || f.Node.Servers != raft.SetOf(f.When.Server) || !f.When.What.IsKind() {
-			return "it is aimed at what is past, or another"
+			return "trigger is not one of the target's next three records of a kind"
 		}
 	}
 	return magnitudeError(f)
@@ -473,20 +479,20 @@ func magnitudeError(f *fault.Fault) string {
 	switch f.Do {
 	case record.SlowLink, record.Loss, record.Duplicate:
 		if f.Rate == 0 || f.Rate > random.One {
-			return "its rate"
+			return "rate is out of range"
 		}
 	case record.ClockDrift:
 		if f.Drift < -second/5 || f.Drift > second/5 {
-			return "its drift"
+			return "drift is out of range"
 		}
 	case record.ClockJump:
 		if f.Jump == 0 || f.Jump > 2*vtime.Second || f.Jump < -2*vtime.Second {
-			return "its jump"
+			return "jump is out of range"
 		}
 	}
 	slow := f.Do == record.SlowLink || f.Do == record.SlowDisk || f.Do == record.SlowCPU
 	if slow != (most > 0) || least < 0 || most > second {
-		return "how slow it is"
+		return "delay is out of range or does not fit the verb"
 	}
 	return ""
 }
@@ -504,20 +510,23 @@ func TestANemesisIsSpent(t *testing.T) {
 		drawn := 0
 		for n.Next() != vtime.Never {
 			if n.ReachedLimit() != 0 {
-				t.Fatalf("%v: it is spent after %d faults, and draws", kind, drawn)
+				t.Fatalf("%v: ReachedLimit() = %d after %d faults, want 0 while more are due",
+					kind, n.ReachedLimit(), drawn)
 			}
 			drawn += len(n.Draw(nil, situation(7)))
 		}
 		if drawn != fault.DrawnMax || n.ReachedLimit() != drawn {
-			t.Errorf("%v: it has drawn %d faults, and says %d", kind, drawn, n.ReachedLimit())
+			t.Errorf("%v: got %d faults and ReachedLimit() = %d, want %d for both",
+				kind, drawn, n.ReachedLimit(), fault.DrawnMax)
 		}
 		n.Reset(plan, 2)
 		if n.ReachedLimit() != 0 || n.Next() == vtime.Never {
-			t.Errorf("%v: it is spent in the next run", kind)
+			t.Errorf("%v: after Reset: ReachedLimit() = %d, Next() = %v, want 0 and a finite time",
+				kind, n.ReachedLimit(), n.Next())
 		}
 		n.Reset(nil, 2)
 		if n.ReachedLimit() != 0 {
-			t.Error("no nemesis is spent")
+			t.Errorf("without a plan: ReachedLimit() = %d, want 0", n.ReachedLimit())
 		}
 	}
 }
@@ -531,7 +540,7 @@ func TestNewLeadersPostponeChurnOnlyForAWhile(t *testing.T) {
 		for now := vtime.Time(0); now < n.Next(); now = now.Add(10 * vtime.Millisecond) {
 			n.OnNewLeader(now)
 			if now.Sub(0) > 3*vtime.Second {
-				t.Fatalf("seed %d: no fault by %v", seed, now)
+				t.Fatalf("seed %d: got no fault by %v, want one within 3s", seed, now)
 			}
 		}
 	}
@@ -552,11 +561,12 @@ func TestChurnPausesAndResumesTheLeader(t *testing.T) {
 			case f.Do == record.Resume && f.Node.Servers == s.Paused:
 				s.Paused, resumed = 0, resumed+1
 			case f.Do == record.Pause, f.Do == record.Resume:
-				t.Fatalf("%v while %v is leader and %v is paused", &f, s.Leader, s.Paused)
+				t.Fatalf("got %v while %v is leader and %v is paused, "+
+					"want to pause the leader or resume the paused server", &f, s.Leader, s.Paused)
 			}
 		}
 	}
 	if resumed == 0 {
-		t.Error("no leader is paused and resumed")
+		t.Error("got no leader that was paused and resumed, want some")
 	}
 }

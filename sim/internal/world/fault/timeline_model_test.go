@@ -69,14 +69,14 @@ func (m *timelineMachine) End(t *rapid.T) {
 	before := len(m.model)
 	m.model = slices.DeleteFunc(m.model, func(f activeFault) bool { return f.i == i })
 	if got, want := m.timeline.End(i), len(m.model) < before; got != want {
-		t.Fatalf("fault %d was in force: %v, want %v", i, got, want)
+		t.Fatalf("End(%d) = %v, want %v", i, got, want)
 	}
 }
 
 // Add appends a fault, as a nemesis does.
 func (m *timelineMachine) Add(t *rapid.T) {
 	if len(m.faults) > 60 {
-		t.Skip("enough")
+		t.Skip("too many faults")
 	}
 	f := anyFault(t, len(m.faults))
 	m.timeline.Add(f)
@@ -99,7 +99,7 @@ func (m *timelineMachine) Follow(t *rapid.T) {
 		m.ready[i] = true
 	}
 	if got := m.timeline.TakeReady(); !slices.Equal(got, want) {
-		t.Fatalf("%v follow, want %v", got, want)
+		t.Fatalf("TakeReady() = %v, want %v", got, want)
 	}
 }
 
@@ -119,24 +119,26 @@ func (m *timelineMachine) Check(t *rapid.T) {
 	for i := range m.faults {
 		f := m.findActive(i)
 		if m.timeline.IsActive(i) != (f != nil) {
-			t.Fatalf("fault %d is in force: %v", i, f == nil)
+			t.Fatalf("IsActive(%d) = %v, want %v", i, f == nil, f != nil)
 		}
 		if f == nil {
 			continue
 		}
 		if m.timeline.Targets(i) != f.targets || m.timeline.Since(i) != f.since {
-			t.Fatalf("fault %d has struck %b since %v, want %+v", i, m.timeline.Targets(i), m.timeline.Since(i), *f)
+			t.Fatalf("fault %d: got targets %b since %v, want %+v",
+				i, m.timeline.Targets(i), m.timeline.Since(i), *f)
 		}
 		held[m.faults[i].Do] |= f.targets
 		expires := m.faults[i].For != 0 && m.faults[i].Do != record.Stall
 		ending = ending || expires || m.faults[i].Do == record.TransferLeader
 	}
 	if m.timeline.HasExpiring() != ending || m.timeline.Len() != len(m.faults) {
-		t.Fatalf("ending: %v, want %v; %d faults", m.timeline.HasExpiring(), ending, m.timeline.Len())
+		t.Fatalf("HasExpiring() = %v, Len() = %d, want %v and %d",
+			m.timeline.HasExpiring(), m.timeline.Len(), ending, len(m.faults))
 	}
 	for _, verb := range record.Verbs() {
 		if got := m.timeline.Affected(verb); got != held[verb] {
-			t.Fatalf("%v holds %b, want %b", verb, got, held[verb])
+			t.Fatalf("Affected(%v) = %b, want %b", verb, got, held[verb])
 		}
 		for id := raft.ServerID(1); id <= 3; id++ {
 			m.checkLast(t, verb, id)
@@ -189,7 +191,7 @@ func (m *timelineMachine) checkLinks(t *rapid.T) {
 		got = append(got, fmt.Sprint(f.Name, " ", cutsText(links)))
 	}
 	if !slices.Equal(got, want) {
-		t.Fatalf("on links are %q, want %q", got, want)
+		t.Fatalf("OnLinks() yields %q, want %q", got, want)
 	}
 }
 

@@ -39,7 +39,7 @@ func TestNothingIsInForceBeforeItBegins(t *testing.T) {
 	wantHeld(t, "at the start", timeline, 0, 0)
 	wantCuts(t, "at the start", timeline, "")
 	if timeline.IsActive(0) || timeline.End(0) {
-		t.Error("a fault that never began was in force")
+		t.Error("IsActive or End returned true for a fault that never began, want false")
 	}
 }
 
@@ -71,13 +71,13 @@ func TestAServerIsHeldWhileAnyFaultHoldsIt(t *testing.T) {
 func wantEnd(t *testing.T, timeline *fault.Timeline, i int, want bool) {
 	t.Helper()
 	if timeline.IsActive(i) != want {
-		t.Errorf("fault %d is in force: %v, want %v", i+1, !want, want)
+		t.Errorf("fault %d: IsActive() = %v, want %v", i+1, !want, want)
 	}
 	if got := timeline.End(i); got != want {
-		t.Errorf("fault %d was in force: %v, want %v", i+1, got, want)
+		t.Errorf("fault %d: End() = %v, want %v", i+1, got, want)
 	}
 	if timeline.IsActive(i) || timeline.End(i) {
-		t.Errorf("fault %d is in force after its end", i+1)
+		t.Errorf("fault %d is active after End, want inactive", i+1)
 	}
 }
 
@@ -153,7 +153,7 @@ func TestResetEndsAll(t *testing.T) {
 	wantHeld(t, "reset", timeline, 0, 0)
 	wantCuts(t, "reset", timeline, "")
 	timeline.Begin(1, 0, set(1))
-	wantHeld(t, "the second of the new", timeline, set(1), 0)
+	wantHeld(t, "fault begun after reset", timeline, set(1), 0)
 }
 
 // cutsText formats links in order, as in "1>2 2>1".
@@ -183,7 +183,7 @@ func wantCuts(t *testing.T, what string, timeline *fault.Timeline, want string) 
 	t.Helper()
 	cuts := cutsOf(timeline, raft.Servers(4))
 	if got := cutsText(&cuts); got != want {
-		t.Errorf("%s cuts %q, want %q", what, got, want)
+		t.Errorf("%s: got cut links %q, want %q", what, got, want)
 	}
 }
 
@@ -232,10 +232,10 @@ func TestFaultsFollowOneByOne(t *testing.T) {
 		after(on(record.Pause, 3), "f", "a"))
 	for _, want := range [][]int{nil, {1, 5}, {2}, {3}, {4}, nil} {
 		if got := timeline.TakeReady(); !slices.Equal(got, want) {
-			t.Fatalf("%v follow, want %v", got, want)
+			t.Fatalf("TakeReady() = %v, want %v", got, want)
 		}
 		if again := timeline.TakeReady(); len(again) > 0 {
-			t.Fatalf("%v follow twice, before %v have begun", again, want)
+			t.Fatalf("second TakeReady() = %v before %v began, want none", again, want)
 		}
 		i := 0
 		if want != nil {
@@ -243,7 +243,7 @@ func TestFaultsFollowOneByOne(t *testing.T) {
 		}
 		timeline.Begin(i, 0, timeline.Fault(i).Node.Servers)
 		if lasts := timeline.Fault(i).Do.Lasts(); lasts && timeline.TakeReady() != nil {
-			t.Fatalf("somebody follows fault %d, which is in force", i)
+			t.Fatalf("TakeReady() returned a fault while fault %d is active, want none", i)
 		}
 		timeline.End(i)
 	}

@@ -64,7 +64,7 @@ func TestVotesWaitForTheDisk(t *testing.T) {
 		own.CandidateTimeout = uniform(vtime.Minute, 2*vtime.Minute)
 		config := Config{Count: count, OneLog: test.oneLog}
 		if got := start(new(Groups), config, own, 1, healthy{sync: sync}, vtime.Minute); got != test.want {
-			t.Errorf("one log %v: all have a leader at %v, want %v", test.oneLog, got, test.want)
+			t.Errorf("OneLog %v: all groups have a leader at %v, want %v", test.oneLog, got, test.want)
 		}
 	}
 	own = server.Config{
@@ -76,7 +76,7 @@ func TestVotesWaitForTheDisk(t *testing.T) {
 		least := vtime.Time(count/10*sync) * vtime.Time(servers/2+1) / vtime.Time(servers)
 		got := start(new(Groups), Config{Count: count / 10}, own, servers, healthy{sync, ms}, 2*60*vtime.Minute)
 		if got < least {
-			t.Errorf("%d servers: all have a leader at %v, want %v or later", servers, got, least)
+			t.Errorf("%d servers: all groups have a leader at %v, want %v or later", servers, got, least)
 		}
 	}
 }
@@ -87,11 +87,11 @@ func TestAStormOfElections(t *testing.T) {
 	own := server.Config{ElectionTimeout: uniform(vtime.Second, 2*vtime.Second)}
 	disk := healthy{sync: 12 * ms, message: ms}
 	if at := start(new(Groups), Config{Count: 600}, own, 3, disk, 10*vtime.Minute); at != 0 {
-		t.Errorf("all have a leader at %v", at)
+		t.Errorf("short candidate timeout: all groups have a leader at %v, want no convergence", at)
 	}
 	own.CandidateTimeout = uniform(20*vtime.Second, 40*vtime.Second)
 	if at := start(new(Groups), Config{Count: 600}, own, 3, disk, 10*vtime.Minute); at == 0 {
-		t.Error("some never have a leader, though candidates are patient")
+		t.Error("long candidate timeout: some groups have no leader after 10m, want all to have one")
 	}
 }
 
@@ -113,7 +113,8 @@ func TestHeartbeatsAreALoad(t *testing.T) {
 		load := 5 * count * step // total over three CPUs, per heartbeat interval
 		want := max(0, before+interval/heartbeat*load-3*interval)
 		if off := grown - want; off < -vtime.Second || off > vtime.Second {
-			t.Errorf("heartbeats each %v: after %v %v wait, want %v", heartbeat, interval, grown, want)
+			t.Errorf("heartbeat interval %v: backlog after %v is %v, want %v within 1s",
+				heartbeat, interval, grown, want)
 		}
 	}
 }
@@ -133,7 +134,7 @@ func TestAFullQueueDrops(t *testing.T) {
 		}
 	}
 	if waits := g.QueueStep(1, now).Sub(now); waits != limit || dropped != 50 {
-		t.Errorf("a message waits for %v, and %d of 100 are dropped", waits, dropped)
+		t.Errorf("got a wait of %v and %d of 100 messages dropped, want %v and 50", waits, dropped, limit)
 	}
 }
 

@@ -27,16 +27,17 @@ func TestAConditionIsOfOneDirection(t *testing.T) {
 				fate, _ := n.Send(from, to, 0, 0)
 				touched := n.Condition(from, to).Clogged || fate != network.Fate{Copies: 1}
 				if n.Condition(from, to).Cut != (fate.Lost == network.LinkCut) {
-					t.Errorf("%s: from %v to %v: cut %v", name, from, to, n.Condition(from, to).Cut)
+					t.Errorf("%s: from %v to %v: Cut = %v with fate %+v, want a loss to the cut exactly if Cut is set",
+						name, from, to, n.Condition(from, to).Cut, fate)
 				}
 				if touched != (from == 1 && to == 2) {
-					t.Errorf("%s: from %v to %v: %+v", name, from, to, fate)
+					t.Errorf("%s: from %v to %v: got %+v, want only n1 to n2 affected", name, from, to, fate)
 				}
 			}
 		}
 		if n.SendRequest(1, 2, 0, 0) != (network.Fate{Copies: 1}) ||
 			n.SendResponse(2, 1, 0, 0) != (network.Fate{Copies: 1}) {
-			t.Errorf("%s: a client feels it", name)
+			t.Errorf("%s: a client's message was affected, want only n1 to n2 affected", name)
 		}
 	}
 }
@@ -72,14 +73,14 @@ func TestLossAndCopiesOfAFaultAddUp(t *testing.T) {
 			n := newNetwork(network.Config{Link: network.Link{Loss: test.own}}, seed)
 			n.SetConditions(list(true))
 			if copies := countCopies(send(n, count)); !within(copies[0], test.happens) {
-				t.Errorf("%s, seed %d: of %d are lost %d, want %v",
-					test.name, seed, count, copies[0], test.happens)
+				t.Errorf("%s, seed %d: lost %d of %d messages, want a count in %v",
+					test.name, seed, copies[0], count, test.happens)
 			}
 			n = newNetwork(network.Config{Link: network.Link{Duplicate: test.own}}, seed)
 			n.SetConditions(list(false))
 			if copies := countCopies(send(n, count)); !within(copies[2], test.happens) {
-				t.Errorf("%s, seed %d: of %d come twice %d, want %v",
-					test.name, seed, count, copies[2], test.happens)
+				t.Errorf("%s, seed %d: duplicated %d of %d messages, want a count in %v",
+					test.name, seed, copies[2], count, test.happens)
 			}
 		}
 	}
@@ -103,7 +104,8 @@ func TestAFaultSlowsOnTop(t *testing.T) {
 			more := fate.Delays()[0] - own[i].Delays()[0]
 			moreOfCopy := fate.Delays()[1] - own[i].Delays()[1]
 			if (more == 0) != (moreOfCopy == 0) || more != 0 && (more < 10_000 || more > 99_999) {
-				t.Fatalf("message %d: %+v, before %+v", i+1, fate, own[i])
+				t.Fatalf("message %d: got %+v, want %+v with neither or both copies delayed by 10µs to 100µs",
+					i+1, fate, own[i])
 			}
 			if more == 0 {
 				continue
@@ -119,7 +121,8 @@ func TestAFaultSlowsOnTop(t *testing.T) {
 		// Half of the 1,000 slowed messages should also get tail latency, within five standard
 		// deviations (80).
 		if !within(slow, [2]int{850, 1150}) || alike > 5 || !within(2*withTail-slow, [2]int{-160, 160}) {
-			t.Errorf("seed %d: %d are slow, %d alike, %d by the tail too", seed, slow, alike, withTail)
+			t.Errorf("seed %d: got %d slowed messages, %d with an equally slowed duplicate, and %d with tail "+
+				"latency; want about 1000, at most 5, and about half", seed, slow, alike, withTail)
 		}
 	}
 }
@@ -139,7 +142,8 @@ func TestTheLastSlowFaultIsTheOne(t *testing.T) {
 	there, _ := n.Send(1, 2, 0, 0)
 	back, _ := n.Send(2, 1, 0, 0)
 	if there.Delays()[0] != 5 || back.Delays()[0] != 4 {
-		t.Errorf("there %v, back %v, want 5 and 4 ns", there.Delays()[0], back.Delays()[0])
+		t.Errorf("got delays of %v from n1 to n2 and %v back, want 5ns and 4ns",
+			there.Delays()[0], back.Delays()[0])
 	}
 }
 
@@ -167,14 +171,15 @@ func TestConditionsMatchTheirModel(t *testing.T) {
 			for from := raft.ServerID(1); from <= 5; from++ {
 				for to := raft.ServerID(1); to <= 5; to++ {
 					if link := n.Condition(from, to); link.Cut != cut[from][to] || link.Clogged != clogged[from][to] {
-						t.Fatalf("from %v to %v: cut %v, clogged %v", from, to, link.Cut, link.Clogged)
+						t.Fatalf("from %v to %v: got cut %v and clogged %v, want %v and %v",
+							from, to, link.Cut, link.Clogged, cut[from][to], clogged[from][to])
 					}
 				}
 			}
 			if rapid.Bool().Draw(t, "reset") {
 				n.Reset(network.Config{}, 2, members, clients)
 				if n.Condition(1, 2).Cut || n.Condition(2, 1).Clogged {
-					t.Fatal("a condition outlives its run")
+					t.Fatal("got a cut or clogged link after Reset, want none")
 				}
 			}
 		}
@@ -199,7 +204,8 @@ func TestConditionsOfAllLinks(t *testing.T) {
 	for from := all.Next(raft.None); from != raft.None; from = all.Next(from) {
 		for to := all.Next(raft.None); to != raft.None; to = all.Next(to) {
 			if fate, _ := n.Send(from, to, 0, 0); fate.Delays()[0] != delay(from, to) {
-				t.Fatalf("from %v to %v: %v", from, to, fate.Delays()[0])
+				t.Fatalf("from %v to %v: got a delay of %v, want %v",
+					from, to, fate.Delays()[0], delay(from, to))
 			}
 		}
 	}

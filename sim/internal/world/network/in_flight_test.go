@@ -43,7 +43,7 @@ func same(a, b *raft.Message) bool {
 func wantMessage(t *testing.T, n *network.Network, handle uint32, want *raft.Message) {
 	t.Helper()
 	if got := n.Message(handle); !same(got, want) {
-		t.Fatalf("the message reads\n%+v, want\n%+v", *got, *want)
+		t.Fatalf("got message\n%+v, want\n%+v", *got, *want)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestMessagesInFlightShareNothing(t *testing.T) {
 	wantMessage(t, n, two, second)
 	wantMessage(t, n, three, third)
 	if three != one {
-		t.Errorf("message 3 lies in slot %d, want the free slot %d", three, one)
+		t.Errorf("message 3 is in slot %d, want the free slot %d", three, one)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestAMessageIsKeptUntilItsLastDelivery(t *testing.T) {
 	handle := n.Store(m, 2)
 	n.Done(handle)
 	if other := n.Store(message(2, 2), 1); other == handle {
-		t.Fatal("the slot was given away before the second delivery")
+		t.Fatal("slot was reused after one of two deliveries, want it kept")
 	}
 	wantMessage(t, n, handle, m)
 	n.Done(handle)
@@ -125,7 +125,7 @@ func (m *inFlightMachine) Keep(t *rapid.T) {
 	clear(sent.Entries)
 	for _, other := range m.live {
 		if other.handle == next.handle {
-			t.Fatalf("two messages lie in slot %d", next.handle)
+			t.Fatalf("Store returned slot %d, which is in use; want a free one", next.handle)
 		}
 	}
 	m.live = append(m.live, next)
@@ -133,7 +133,7 @@ func (m *inFlightMachine) Keep(t *rapid.T) {
 
 func (m *inFlightMachine) Done(t *rapid.T) {
 	if len(m.live) == 0 {
-		t.Skip("nothing on its way")
+		t.Skip("no message is in flight")
 	}
 	i := rapid.IntRange(0, len(m.live)-1).Draw(t, "message")
 	m.network.Done(m.live[i].handle)
@@ -145,7 +145,7 @@ func (m *inFlightMachine) Done(t *rapid.T) {
 
 func (m *inFlightMachine) Reset(t *rapid.T) {
 	if m.kept < 15 {
-		t.Skip("too young")
+		t.Skip("too few messages")
 	}
 	m.network.Reset(network.Config{}, 1, members, clients)
 	*m = inFlightMachine{network: m.network}
@@ -154,8 +154,7 @@ func (m *inFlightMachine) Reset(t *rapid.T) {
 func (m *inFlightMachine) Check(t *rapid.T) {
 	for _, message := range m.live {
 		if got := m.network.Message(message.handle); !same(got, &message.message) {
-			t.Fatalf("the message in slot %d reads\n%+v, want\n%+v",
-				message.handle, *got, message.message)
+			t.Fatalf("slot %d: got message\n%+v, want\n%+v", message.handle, *got, message.message)
 		}
 	}
 }
@@ -187,7 +186,7 @@ func TestASteadyNetworkDoesNotAllocate(t *testing.T) {
 		n.Done(first)
 		n.SendRequest(1, 1, 0, 0)
 		if fate.Copies == 3 {
-			t.Fatal("three copies")
+			t.Fatal("got 3 copies, want at most 2")
 		}
 	}); got != 0 {
 		t.Errorf("messages allocate %v times, want 0", got)
@@ -216,7 +215,7 @@ func TestEntriesInFlightAreCounted(t *testing.T) {
 	want := func(count int) {
 		t.Helper()
 		if got := n.EntriesInFlight(); got != count {
-			t.Errorf("%d entries are on their way, want %d", got, count)
+			t.Errorf("EntriesInFlight() = %d, want %d", got, count)
 		}
 	}
 	want(0)
@@ -247,7 +246,7 @@ func TestRoomForEntriesIsNotKeptEverywhere(t *testing.T) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	if m.HeapAlloc > 80<<20 {
-		t.Errorf("%d MB are kept", m.HeapAlloc>>20)
+		t.Errorf("got a heap of %d MB, want at most 80", m.HeapAlloc>>20)
 	}
 	runtime.KeepAlive(n)
 }

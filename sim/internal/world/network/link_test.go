@@ -36,7 +36,7 @@ func TestATailMakesTheRateOfMessagesSlow(t *testing.T) {
 					slow[j]++
 				}
 				if more != 0 && (more < 1e6 || more > 2e6) {
-					t.Fatalf("message %d takes %d ns more", i+1, int64(more))
+					t.Fatalf("message %d took %dns longer, want 0, or 1ms to 2ms", i+1, int64(more))
 				}
 			}
 			if isSlow(fate.Delays()[0]) && isSlow(fate.Delays()[1]) {
@@ -44,8 +44,8 @@ func TestATailMakesTheRateOfMessagesSlow(t *testing.T) {
 			}
 		}
 		if !within(slow[0], [2]int{50, 150}) || !within(slow[1], [2]int{50, 150}) || both > 6 {
-			t.Errorf("seed %d: of %d messages and copies %v are slow, of both %d",
-				seed, count, slow, both)
+			t.Errorf("seed %d: got %v slow originals and duplicates of %d, and %d slow pairs; "+
+				"want about 100 each and at most 6 pairs", seed, slow, count, both)
 		}
 	}
 }
@@ -68,11 +68,12 @@ func TestEveryLengthOfTheTailOccurs(t *testing.T) {
 	}
 	for i, counts := range seen {
 		if slices.Max(counts[:10]) != 0 || slices.Min(counts[10:]) < 130 {
-			t.Errorf("of messages %d, delays 0 to 19 ns came up %v times", i, counts)
+			t.Errorf("message kind %d: got counts %v of delays 0 to 19ns, want a uniform distribution over 10 to 19",
+				i, counts)
 		}
 	}
 	if alike > 270 { // expect one in ten, plus five standard deviations
-		t.Errorf("%d of 2000 copies are as slow as their originals", alike)
+		t.Errorf("%d of 2000 duplicates have the delay of their original, want at most 270", alike)
 	}
 }
 
@@ -92,7 +93,7 @@ func TestThroughputIsTheBandwidth(t *testing.T) {
 			count++
 			arrives := vtime.Time(0).Add(fate.Delays()[0])
 			if arrives <= last {
-				t.Fatalf("it arrives at %v, the one before at %v", arrives, last)
+				t.Fatalf("message arrives at %v, want after the previous one at %v", arrives, last)
 			}
 			last = arrives
 		}
@@ -103,7 +104,7 @@ func TestThroughputIsTheBandwidth(t *testing.T) {
 			t.Fatalf("%d bytes at %d a second take %d ns, want %d", total, bandwidth, took, low)
 		}
 		if fate, _ := n.Send(2, 1, 0, 0); fate.Delays()[0] != 7 {
-			t.Fatal("the way back is occupied too")
+			t.Fatalf("got a delay of %v in the reverse direction, want 7ns", fate.Delays()[0])
 		}
 	})
 }
@@ -144,7 +145,7 @@ func TestWhatOccupiesALink(t *testing.T) {
 	}{
 		{"a message", network.Link{}, network.Condition{}, 2000 * ms},
 		{"one lost to a fault", network.Link{}, network.Condition{Loss: random.One}, 2000 * ms},
-		{"one that comes twice", network.Link{Duplicate: random.One}, network.Condition{}, 2000 * ms},
+		{"a duplicated one", network.Link{Duplicate: random.One}, network.Condition{}, 2000 * ms},
 		{"one cut", network.Link{}, network.Condition{Cut: true}, 1000 * ms},
 	} {
 		test.link.Bandwidth = 1
@@ -154,7 +155,7 @@ func TestWhatOccupiesALink(t *testing.T) {
 		n.SetConditions(nil)
 		fate, _ := n.Send(1, 2, 0, 1)
 		if fate.Delays()[0] != test.want {
-			t.Errorf("%s: the next takes %v, want %v", test.name, fate.Delays()[0], test.want)
+			t.Errorf("%s: the next message takes %v, want %v", test.name, fate.Delays()[0], test.want)
 		}
 	}
 }
@@ -170,11 +171,11 @@ func TestLossFreesNoBandwidth(t *testing.T) {
 		if fate.Copies == 0 {
 			lost++
 		} else if fate.Delays() != whole[i].Delays() {
-			t.Fatalf("message %d takes %v, without loss %v", i+1, fate.Delays(), whole[i].Delays())
+			t.Fatalf("message %d takes %v, want %v as without loss", i+1, fate.Delays(), whole[i].Delays())
 		}
 	}
 	if lost < 25 {
-		t.Errorf("only %d of 100 are lost", lost)
+		t.Errorf("lost %d of 100 messages, want at least 25", lost)
 	}
 }
 
@@ -192,7 +193,7 @@ func TestDelaysDoNotOverflow(t *testing.T) {
 		fate, _ := n.Send(1, 2, 5, 1<<63)
 		for _, delay := range fate.Delays() {
 			if vtime.Time(5).Add(delay) != vtime.Never {
-				t.Fatalf("%+v, want never", fate)
+				t.Fatalf("got %+v, want arrival at Never", fate)
 			}
 		}
 	}
@@ -204,7 +205,7 @@ func TestALinkMayBeTooNarrowForEver(t *testing.T) {
 	n := newNetwork(network.Config{Link: network.Link{Bandwidth: 1}}, 1)
 	for range 2 {
 		if fate, _ := n.Send(1, 2, 5, 1<<63); vtime.Time(5).Add(fate.Delays()[0]) != vtime.Never {
-			t.Errorf("%+v, want never", fate)
+			t.Errorf("got %+v, want arrival at Never", fate)
 		}
 	}
 }
@@ -272,7 +273,7 @@ func TestNothingOvertakesOnAFIFO(t *testing.T) {
 		}
 	})
 	if overtaken[true] != 0 || !testing.Short() && overtaken[false] < 20 {
-		t.Errorf("overtaken: %d times on links that are FIFOs, %d times on others",
+		t.Errorf("got %d runs with reordering on FIFO links and %d on others, want 0 and at least 20",
 			overtaken[true], overtaken[false])
 	}
 }
@@ -308,10 +309,10 @@ func TestClientsHaveALinkToEachServerAndBack(t *testing.T) {
 		{"a request", n.SendRequest(1, 2, 0, 1), second},
 		{"the next", n.SendRequest(1, 2, 0, 1), 2 * second},
 		{"one to another server", n.SendRequest(1, 3, 0, 1), second},
-		{"an answer", n.SendResponse(2, 1, 0, 1), second},
+		{"a response", n.SendResponse(2, 1, 0, 1), second},
 		{"another client's request", n.SendRequest(2, 2, 0, 1), second},
-		{"the last server's answer to the last client", n.SendResponse(5, clients, 0, 1), second},
-		{"the next answer", n.SendResponse(2, 1, 0, 1), 2 * second},
+		{"the last server's response to the last client", n.SendResponse(5, clients, 0, 1), second},
+		{"the next response", n.SendResponse(2, 1, 0, 1), 2 * second},
 	} {
 		if step.fate.Delays()[0] != step.want {
 			t.Errorf("%s takes %v, want %v", step.what, step.fate.Delays()[0], step.want)
@@ -333,13 +334,15 @@ func TestOtherSettingsShiftNoDraw(t *testing.T) {
 	var lost, twice int
 	for i, fate := range send(n, 500) {
 		if plain[i].Copies == 0 && fate.Copies != 0 || plain[i].Copies > fate.Copies && fate.Copies != 0 {
-			t.Fatalf("message %d: %+v, before %+v", i+1, fate, plain[i])
+			t.Fatalf("message %d: got %+v, want the fault to keep the loss or duplication of %+v",
+				i+1, fate, plain[i])
 		}
 		if fate.Copies > 0 && fate.Delays()[0]%1e9 != plain[i].Delays()[0] {
-			t.Fatalf("message %d takes %v, before %v", i+1, fate.Delays(), plain[i].Delays())
+			t.Fatalf("message %d takes %v, want the base latency of %v", i+1, fate.Delays(), plain[i].Delays())
 		}
 		if fate.Copies == 2 && plain[i].Copies == 2 && fate.Delays()[1]%1e9 != plain[i].Delays()[1] {
-			t.Fatalf("copy %d takes %v, before %v", i+1, fate.Delays(), plain[i].Delays())
+			t.Fatalf("duplicate %d takes %v, want the base latency of %v",
+				i+1, fate.Delays(), plain[i].Delays())
 		}
 		if fate.Copies < plain[i].Copies {
 			lost++
@@ -348,7 +351,7 @@ func TestOtherSettingsShiftNoDraw(t *testing.T) {
 		}
 	}
 	if lost < 20 || twice < 20 {
-		t.Errorf("the fault loses %d and copies %d of 500", lost, twice)
+		t.Errorf("the fault lost %d and duplicated %d of 500 messages, want at least 20 each", lost, twice)
 	}
 }
 
@@ -395,14 +398,14 @@ func TestClientsMessagesAreDuplicatedInSessions(t *testing.T) {
 		}
 		copies := countCopies(fates)
 		if !sessions && copies != [3]int{1: 2000} {
-			t.Errorf("without sessions: lost, once, twice: %v", copies)
+			t.Errorf("without sessions: got %v messages with 0, 1, and 2 copies, want 1 copy of each", copies)
 		}
 		if sessions && (copies[2] < 850 || copies[2] > 1150) {
-			t.Errorf("in sessions: lost, once, twice: %v, want half twice", copies)
+			t.Errorf("with sessions: got %v messages with 0, 1, and 2 copies, want half duplicated", copies)
 		}
 		for _, fate := range fates {
 			if fate.Copies == 2 && (fate.Delays()[1] < 1000 || fate.Delays()[1] > 9000) {
-				t.Fatalf("a copy takes %v", fate.Delays()[1])
+				t.Fatalf("a duplicate takes %v, want 1µs to 9µs", fate.Delays()[1])
 			}
 		}
 	}

@@ -79,7 +79,8 @@ func TestDelaysFollowTheirDistribution(t *testing.T) {
 	}
 	for i, counts := range seen {
 		if slices.Max(counts[:3]) != 0 || slices.Min(counts[3:]) < 100 {
-			t.Errorf("of delay %d, 0 to 7 ns came up %v times, want 3 to 7 equally", i, counts)
+			t.Errorf("message kind %d: got counts %v of delays 0 to 7ns, want a uniform distribution over 3 to 7",
+				i, counts)
 		}
 	}
 }
@@ -95,7 +96,7 @@ func TestACopyHasADelayOfItsOwn(t *testing.T) {
 		}
 	}
 	if equal > 5 {
-		t.Errorf("%d copies of 1000 take as long as their originals", equal)
+		t.Errorf("%d of 1000 duplicates have the delay of their original, want at most 5", equal)
 	}
 }
 
@@ -119,7 +120,7 @@ func TestLossAndCopiesComeAtTheirRate(t *testing.T) {
 			config := network.Config{Link: network.Link{Latency: latency, Loss: test.loss, Duplicate: test.duplicate}}
 			copies := countCopies(send(newNetwork(config, seed), count))
 			if !within(copies[0], test.lost) || !within(copies[2], test.twice) {
-				t.Errorf("%s, seed %d: of %d messages %d are lost, %d come twice, want %v and %v",
+				t.Errorf("%s, seed %d: of %d messages, got %d lost and %d duplicated, want counts in %v and %v",
 					test.name, seed, count, copies[0], copies[2], test.lost, test.twice)
 			}
 		}
@@ -131,19 +132,19 @@ func within(n int, bounds [2]int) bool { return n >= bounds[0] && n <= bounds[1]
 func TestALostMessageSaysWhy(t *testing.T) {
 	n := newNetwork(network.Config{Link: network.Link{Loss: random.One, Latency: latency}}, 1)
 	if fate, _ := n.Send(1, 2, 0, 0); fate != (network.Fate{Lost: network.RandomLoss}) {
-		t.Errorf("%+v, want lost by chance", fate)
+		t.Errorf("got %+v, want a random loss", fate)
 	}
 	cutOne(n, 1, 2)
 	if fate, _ := n.Send(1, 2, 0, 0); fate != (network.Fate{Lost: network.LinkCut}) {
-		t.Errorf("%+v, want lost to a cut", fate)
+		t.Errorf("got %+v, want a loss to the cut", fate)
 	}
 	if fate := n.SendRequest(1, 1, 0, 0); fate != (network.Fate{Lost: network.RandomLoss}) {
-		t.Errorf("%+v, want lost by chance", fate)
+		t.Errorf("got %+v, want a random loss", fate)
 	}
 	for reason, want := range []string{"", "lost on the way", "the link is cut",
 		"it would wait too long for the link", ""} {
 		if got := network.Reason(reason).String(); got != want {
-			t.Errorf("reason %d reads %q, want %q", reason, got, want)
+			t.Errorf("Reason(%d).String() = %q, want %q", reason, got, want)
 		}
 	}
 }
@@ -164,12 +165,12 @@ func TestACutIsOneDirection(t *testing.T) {
 		for to := members.Next(raft.None); to != raft.None; to = members.Next(to) {
 			fate, _ := n.Send(from, to, 0, 0)
 			if lost := fate.Lost == network.LinkCut; lost != (from == 1 && to == 2) {
-				t.Errorf("from %v to %v: %+v", from, to, fate)
+				t.Errorf("from %v to %v: got %+v, want only n1 to n2 cut", from, to, fate)
 			}
 		}
 	}
 	if n.SendRequest(1, 1, 0, 0).Copies != 1 {
-		t.Error("a cut between servers cuts off a client")
+		t.Error("a cut between servers affected a client's request, want it delivered")
 	}
 }
 
@@ -178,10 +179,10 @@ func TestCutsAreReplaced(t *testing.T) {
 	cutOne(n, 1, 2)
 	cutOne(n, 2, 1)
 	if fate, _ := n.Send(1, 2, 0, 0); fate.Copies != 1 {
-		t.Error("the old cut is still there")
+		t.Errorf("link of the old cut: got %+v, want one delivery", fate)
 	}
 	if fate, _ := n.Send(2, 1, 0, 0); fate.Copies != 0 {
-		t.Error("the new cut is not there")
+		t.Errorf("link of the new cut: got %+v, want no delivery", fate)
 	}
 }
 
@@ -236,7 +237,7 @@ func TestMessagesAreNumberedOnTheirLink(t *testing.T) {
 		n.Send(1, 3, 0, 0)
 	}
 	if _, number := n.Send(1, 3, 0, 0); number != 41 {
-		t.Fatalf("message 41 from n1 to n3 has number %d", number)
+		t.Fatalf("got number %d for a message from n1 to n3, want 41", number)
 	}
 }
 
@@ -256,11 +257,11 @@ func TestLinksDoNotTouchOneAnother(t *testing.T) {
 			got, gotNumber := crowded.Send(2, 4, 0, 0)
 			want, wantNumber := alone.Send(2, 4, 0, 0)
 			if got != want || gotNumber != wantNumber {
-				t.Fatalf("message %d: %+v, without the others %d: %+v",
+				t.Fatalf("got message %d with %+v, want %d with %+v as without other traffic",
 					gotNumber, got, wantNumber, want)
 			}
 			if got, want := crowded.SendRequest(2, 1, 0, 0), alone.SendRequest(2, 1, 0, 0); got != want {
-				t.Fatalf("client 2: %+v, without the others %+v", got, want)
+				t.Fatalf("client 2: got %+v, want %+v as without other traffic", got, want)
 			}
 		}
 	})
@@ -285,7 +286,7 @@ func TestDrawsDoNotTouchOneAnother(t *testing.T) {
 	plain := send(newNetwork(network.Config{Link: network.Link{Latency: latency}}, 5), 300)
 	for i, fate := range send(newNetwork(lossy, 5), 300) {
 		if fate.Copies > 0 && fate.Delays()[0] != plain[i].Delays()[0] {
-			t.Fatalf("message %d takes %v, without loss %v", i+1, fate.Delays(), plain[i].Delays())
+			t.Fatalf("message %d takes %v, want %v as without loss", i+1, fate.Delays(), plain[i].Delays())
 		}
 	}
 	n := newNetwork(lossy, 5)
@@ -294,7 +295,7 @@ func TestDrawsDoNotTouchOneAnother(t *testing.T) {
 	send(n, 100)
 	n.SetConditions(nil)
 	if got := send(n, 200); !slices.Equal(got, want[100:]) {
-		t.Fatal("a cut shifted the fates of the messages after it")
+		t.Fatalf("after a cut: got fates %+v, want %+v as without it", got, want[100:])
 	}
 }
 
@@ -317,7 +318,7 @@ func TestChanceDiffersByLinkAndSeed(t *testing.T) {
 	for i := range links {
 		for j := range i {
 			if slices.Equal(links[i], links[j]) {
-				t.Errorf("links %d and %d draw alike", i, j)
+				t.Errorf("links %d and %d have the same fates, want different ones", i, j)
 			}
 		}
 	}
@@ -331,11 +332,12 @@ func TestClientsLoseButCopyNothing(t *testing.T) {
 		fate := n.SendRequest(1, 1, 0, 0)
 		copies[fate.Copies]++
 		if fate.Delays()[1] != 0 {
-			t.Fatalf("%+v has a second delay", fate)
+			t.Fatalf("got %+v, want no delay for a duplicate", fate)
 		}
 	}
 	if copies[2] != 0 || !within(copies[0], [2]int{850, 1150}) {
-		t.Errorf("of %d messages %d are lost, %d come twice", count, copies[0], copies[2])
+		t.Errorf("of %d messages, got %d lost and %d duplicated, want about 1000 and 0",
+			count, copies[0], copies[2])
 	}
 }
 
@@ -348,7 +350,7 @@ func TestAResetNetworkBehavesLikeANewOne(t *testing.T) {
 	}
 	used.Reset(lossy, 9, members, clients)
 	if got, want := sendOnAllLinks(used), sendOnAllLinks(newNetwork(lossy, 9)); !reflect.DeepEqual(got, want) {
-		t.Fatal("a used network gives other fates than a new one")
+		t.Fatalf("after Reset: got fates %+v, want %+v as on a new network", got, want)
 	}
 }
 
@@ -358,7 +360,7 @@ func TestResetForgetsMessagesToNoServer(t *testing.T) {
 	n.Send(1, raft.None, 0, 0)
 	n.Reset(network.Config{}, 1, members, clients)
 	if _, number := n.Send(1, raft.None, 0, 0); number != 1 {
-		t.Errorf("the first message of a run has the number %d", number)
+		t.Errorf("the first message after Reset has number %d, want 1", number)
 	}
 }
 
@@ -368,7 +370,7 @@ func TestResetGrows(t *testing.T) {
 	used.Send(1, 2, 0, 0)
 	used.Reset(lossy, 9, members, clients)
 	if got, want := sendOnAllLinks(used), sendOnAllLinks(newNetwork(lossy, 9)); !reflect.DeepEqual(got, want) {
-		t.Fatal("a network that was smaller gives other fates than a new one")
+		t.Fatalf("after growing: got fates %+v, want %+v as on a new network", got, want)
 	}
 }
 
@@ -393,7 +395,7 @@ func TestLinkSourcesAreDistinct(t *testing.T) {
 		for to := raft.ServerID(1); to <= raft.MaxServers; to++ {
 			source := network.LinkSource(from, to)
 			if source > vtime.MaxSource || seen[source] {
-				t.Fatalf("from %v to %v: source %d is too great, or another's", from, to, source)
+				t.Fatalf("LinkSource(%v, %v) = %d, want a unique value of at most MaxSource", from, to, source)
 			}
 			seen[source] = true
 		}

@@ -44,7 +44,8 @@ func TestServerBandwidthIsALimit(t *testing.T) {
 			}
 			m := message{now, now.Add(fate.Delay), vtime.Duration(bytes) * vtime.Microsecond}
 			if idleAt = max(idleAt, now).Add(m.takes); m.arrives > idleAt || fate.Delay < m.takes {
-				t.Fatalf("got %+v, although a single queue is empty at %v", m, idleAt)
+				t.Fatalf("got %+v, want arrival after its transmission time, and by %v as with a single queue",
+					m, idleAt)
 			}
 			all, longest = append(all, m), max(longest, fate.Delay)
 		}
@@ -58,7 +59,8 @@ func TestServerBandwidthIsALimit(t *testing.T) {
 					}
 				}
 				if period := last.arrives.Sub(first.sent); busy > period+margin {
-					t.Fatalf("data for %v leaves within %v from %v; the margin is %v", busy, period, first.sent, margin)
+					t.Fatalf("sent %v of data in the %v from %v, want an excess of at most %v",
+						busy, period, first.sent, margin)
 				}
 			}
 		}

@@ -91,7 +91,7 @@ func TestLaterDifferencesGoBeforeEarlierOnes(t *testing.T) {
 		t.Errorf("%+v, want two copies after 12 ns", fate)
 	}
 	if fate, _ := n.Send(2, 1, 0, 10); fate.Lost != network.RandomLoss {
-		t.Errorf("%+v on the way back, want it lost", fate)
+		t.Errorf("reverse direction: got %+v, want a random loss", fate)
 	}
 }
 
@@ -142,7 +142,8 @@ func TestDifferencesMatchTheirModel(t *testing.T) {
 				name := fmt.Sprint("c", client)
 				there, back := delayOf(n.SendRequest(client, id, 0, 0)), delayOf(n.SendResponse(id, client, 0, 0))
 				if there != want(name, id.String()) || back != want(id.String(), name) {
-					t.Fatalf("%s to %v: %v and back %v", name, id, there, back)
+					t.Fatalf("%s to %v: got %v and back %v, want %v and %v",
+						name, id, there, back, want(name, id.String()), want(id.String(), name))
 				}
 			}
 		}
@@ -157,14 +158,15 @@ func TestResetForgetsDifferences(t *testing.T) {
 	}}
 	n := newNetwork(config, 1)
 	if fate, _ := n.Send(1, 2, 0, 0); delayOf(fate) != 9 || delayOf(n.SendRequest(1, 2, 0, 0)) != 9 {
-		t.Fatal("there is no difference to be forgotten")
+		t.Fatalf("setup: got delays of %v and %v, want 9ns for both",
+			delayOf(fate), delayOf(n.SendRequest(1, 2, 0, 0)))
 	}
 	n.Reset(network.Config{Differences: config.Differences}, 1, members, clients)
 	if fate, _ := n.Send(1, 2, 0, 0); delayOf(fate) != 0 || delayOf(n.SendRequest(1, 2, 0, 0)) != 0 {
-		t.Error("regions outlive their run")
+		t.Error("got a delay after a Reset without regions, want none")
 	}
 	n.Reset(network.Config{}, 1, raft.Servers(2), 1)
 	if fate, _ := n.Send(1, 2, 0, 0); delayOf(fate) != 0 || delayOf(n.SendRequest(1, 2, 0, 0)) != 0 {
-		t.Error("a difference outlives its run")
+		t.Error("got a delay after a Reset without differences, want none")
 	}
 }

@@ -26,7 +26,7 @@ func TestConflict(t *testing.T) {
 			}
 			c.Differences = append(c.Differences, d)
 			if got := c.Conflict(raft.SetOf(1, 2)); got != (fifo != "none" && retransmit != "none") {
-				t.Errorf("FIFO on %s, Retransmit on %s: Conflict = %v", fifo, retransmit, got)
+				t.Errorf("FIFO on %s, Retransmit on %s: Conflict() = %v, want %v", fifo, retransmit, got, !got)
 			}
 		}
 	}

@@ -47,10 +47,10 @@ func TestClocksAreExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c, d := clock{drawDrift(t)}, drawDuration(t)
 		if got, want := c.toVirtual(d), scaled(d, billion, billion+c.drift); got != want {
-			t.Fatalf("with drift %d, %d ns shown take %d, want %d", c.drift, d, got, want)
+			t.Fatalf("drift %d: toVirtual(%d) = %d, want %d", c.drift, d, got, want)
 		}
 		if got, want := c.toLocal(d), scaled(d, billion+c.drift, billion); got != want {
-			t.Fatalf("with drift %d, %d ns show %d, want %d", c.drift, d, got, want)
+			t.Fatalf("drift %d: toLocal(%d) = %d, want %d", c.drift, d, got, want)
 		}
 	})
 }
@@ -62,10 +62,11 @@ func TestNoTimerFiresEarly(t *testing.T) {
 		c := clock{rapid.Int64Range(-billion/2, billion/2).Draw(t, "drift")}
 		d := vtime.Duration(rapid.Int64Range(0, int64(vtime.Minute)).Draw(t, "span"))
 		if back := c.toLocal(c.toVirtual(d)); back < d || back > d+2 {
-			t.Fatalf("with drift %d, %d ns come back as %d", c.drift, d, back)
+			t.Fatalf("drift %d: toLocal(toVirtual(%d)) = %d, want 0 to 2ns more", c.drift, d, back)
 		}
 		if took := c.toVirtual(d); took > 0 && c.toLocalFloor(took-1) >= d && d > 0 {
-			t.Fatalf("with drift %d, %d ns are shown before %d", c.drift, d, took)
+			t.Fatalf("drift %d: toVirtual(%d) = %d, want an earlier time, at which the clock has already advanced "+
+				"that far", c.drift, d, took)
 		}
 	})
 }
@@ -80,7 +81,8 @@ func (c clock) toLocalFloor(virtual vtime.Duration) vtime.Duration {
 func TestAClockWithoutDrift(t *testing.T) {
 	for _, d := range []vtime.Duration{0, 1, vtime.Second, longest} {
 		if (clock{}).toVirtual(d) != d || (clock{}).toLocal(d) != d {
-			t.Errorf("%v becomes %v and %v", d, clock{}.toVirtual(d), clock{}.toLocal(d))
+			t.Errorf("%v: toVirtual() = %v, toLocal() = %v, want both unchanged",
+				d, clock{}.toVirtual(d), clock{}.toLocal(d))
 		}
 	}
 }

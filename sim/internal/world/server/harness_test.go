@@ -71,7 +71,7 @@ func (r *harness) logf(format string, args ...any) {
 
 func (r *harness) observe(rec *record.Record) {
 	if rec.Server != 1 {
-		r.t.Errorf("a record of %v: %+v", rec.Server, *rec)
+		r.t.Errorf("got a record of %v, want n1: %+v", rec.Server, *rec)
 	}
 	switch rec.Kind {
 	case record.Written:
@@ -183,7 +183,7 @@ func (r *harness) crash() {
 func (r *harness) want(lines ...string) {
 	r.t.Helper()
 	if got := r.newLines(); !slices.Equal(got, lines) {
-		r.t.Fatalf("it did\n\t%s\nwant\n\t%s", strings.Join(got, "\n\t"), strings.Join(lines, "\n\t"))
+		r.t.Fatalf("got journal\n\t%s\nwant\n\t%s", strings.Join(got, "\n\t"), strings.Join(lines, "\n\t"))
 	}
 }
 
@@ -252,7 +252,8 @@ func (r *harness) lead() {
 	r.receive(accepted(2, 1, 1, 1))
 	r.receive(accepted(3, 1, 1, 1))
 	if r.server.Node().Role() != raft.Leader || r.server.Applied() != 1 {
-		r.t.Fatalf("n1 is a %v that has applied %d", r.server.Node().Role(), r.server.Applied())
+		r.t.Fatalf("setup: n1 is a %v with applied index %d, want a leader with 1",
+			r.server.Node().Role(), r.server.Applied())
 	}
 	r.newLines()
 }

@@ -30,7 +30,7 @@ func TestAMembershipChangeIsRecordedWithItsEntry(t *testing.T) {
 			}
 		})
 		if r.server.ChangeMembership(to) != want {
-			t.Errorf("%+v is asked for, want %v", to, want)
+			t.Errorf("ChangeMembership(%+v) = %v, want %v", to, !want, want)
 		}
 		r.actAll()
 	}
@@ -68,11 +68,11 @@ func TestAServerThatIsDownMayForgetAConfiguration(t *testing.T) {
 	learner := raft.Membership{Voters: raft.Servers(3), Learners: raft.SetOf(4)}
 	r.receive(appendEntries(2, 1, at(0, 0), 0, configuration(1, learner)))
 	if got := slices.Collect(r.server.Memberships()); len(got) != 1 || got[0] != learner {
-		t.Errorf("it uses %+v", got)
+		t.Errorf("Memberships() = %+v, want only %+v", got, learner)
 	}
 	r.server.Crash()
 	if got := slices.Collect(r.server.Memberships()); !slices.Contains(got, threeVoters) {
-		t.Errorf("when it is down, it can start with %+v", got)
+		t.Errorf("after a crash: Memberships() = %+v, want it to include %+v", got, threeVoters)
 	}
 }
 
@@ -82,7 +82,8 @@ func TestAConfigurationDoesNotChangeTheStore(t *testing.T) {
 	r := newHarness(t)
 	r.receive(appendEntries(2, 1, at(0, 0), 2, entry(1, 1), configuration(1, threeVoters)))
 	if r.server.Applied() != 2 || contentOf(r.server.Store()) != storeOf(1) {
-		t.Errorf("it has applied %d, and has %q", r.server.Applied(), contentOf(r.server.Store()))
+		t.Errorf("got applied index %d and store %q, want 2 and %q",
+			r.server.Applied(), contentOf(r.server.Store()), storeOf(1))
 	}
 }
 
@@ -101,18 +102,19 @@ func TestASnapshotHasTheConfigurationOfItsTime(t *testing.T) {
 	}
 	n := r.server.Node()
 	if n.Snapshot().Index != 3 || n.Snapshot().Membership != one || n.Membership() != two {
-		t.Fatalf("the snapshot is %+v, the configuration %+v", n.Snapshot(), n.Membership())
+		t.Fatalf("got snapshot %+v and membership %+v, want index 3 with %+v, and %+v",
+			n.Snapshot(), n.Membership(), one, two)
 	}
 	r.crash()
 	r.server.Restart()
 	if n.FirstIndex() != 4 || n.MembershipAt(3) != one || n.Membership() != two {
-		t.Errorf("after the restart the log begins with %d, the configuration is %+v, then %+v",
-			n.FirstIndex(), n.MembershipAt(3), n.Membership())
+		t.Errorf("after the restart: got first index %d and memberships %+v, then %+v; want 4 and %+v, then %+v",
+			n.FirstIndex(), n.MembershipAt(3), n.Membership(), one, two)
 	}
 	// A new leader overwrites the uncommitted entry after the snapshot.
 	r.receive(appendEntries(3, 2, at(3, 1), 3, entry(2, 3)))
 	if n.Membership() != one {
-		t.Errorf("without its entry the configuration is still %+v", n.Membership())
+		t.Errorf("after its entry was overwritten: got membership %+v, want %+v", n.Membership(), one)
 	}
 }
 
@@ -136,7 +138,7 @@ func TestAJoiningServerTakesNoSnapshotBeforeItKnowsTheMembers(t *testing.T) {
 	r.syncDone()
 	r.syncDone()
 	if got := r.server.Node().Snapshot(); got.Membership != joint {
-		t.Errorf("the snapshot tells of %+v", got.Membership)
+		t.Errorf("got snapshot membership %+v, want %+v", got.Membership, joint)
 	}
 }
 
@@ -158,11 +160,12 @@ func TestARetiredServerDoesNothing(t *testing.T) {
 		r.actAll()
 		r.server.SyncDone(r.sync)
 		if timer := r.next(); timer != 0 || r.server.State() != Down || r.server.HasDiskUpdate() {
-			t.Errorf("timer %v fires, state %v, news %v", timer, r.server.State(), r.server.HasDiskUpdate())
+			t.Errorf("got timer %v, State() = %v, HasDiskUpdate() = %v, want no timer, down, false",
+				timer, r.server.State(), r.server.HasDiskUpdate())
 		}
 		r.want()
 		if d := r.server.Disk().Durable(); d.HardState != (raft.HardState{}) || d.Snapshot.Index != 0 {
-			t.Errorf("its disk still holds %+v", d)
+			t.Errorf("the disk of a retired server holds %+v, want nothing", d)
 		}
 	}
 }

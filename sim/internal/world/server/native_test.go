@@ -23,6 +23,6 @@ func TestRestartIsInspected(t *testing.T) {
 	d.node = invalidNode{d.node}
 	d.restart(raft.Durable{})
 	if len(reported) != 2 || reported[0] != nil || reported[1] != errInvalidNode {
-		t.Errorf("a valid and an invalid restart report %v", reported)
+		t.Errorf("a valid and an invalid restart reported %v, want nil and %q", reported, errInvalidNode)
 	}
 }

@@ -70,12 +70,12 @@ func TestAProgramDecidesWhenToTakeASnapshot(t *testing.T) {
 	r.syncDone()
 	r.fire(raft.ElectionTimer)
 	if !slices.Contains(r.newLines(), "snapshot_taken 5") {
-		t.Errorf("its life is %q, want a snapshot through entry 5", r.journal)
+		t.Errorf("got journal %q, want a snapshot through entry 5", r.journal)
 	}
 	r.fire(raft.HeartbeatTimer)
 	r.syncDone() // syncs entries 2 to 5, but not the snapshot or entry 6
 	if want := []uint64{4, 1}; !slices.Equal(lastProgram.unwritten, want) {
-		t.Errorf("the disk lacks %d of its writes, want %d", lastProgram.unwritten, want)
+		t.Errorf("got calls of Unwritten with %d, want %d", lastProgram.unwritten, want)
 	}
 	r.syncDone()
 	if lastProgram.taken != 5 {

@@ -57,7 +57,7 @@ func TestAnAcceptedAppendWaits(t *testing.T) {
 	r.syncDone()
 	r.want("persisted 1", "send AppendEntriesResponse to n2")
 	if m := r.sent[0]; !m.Success || m.MatchIndex != 2 || m.MatchTerm != 1 || m.To != 2 {
-		t.Errorf("it attests %+v", m)
+		t.Errorf("sent %+v, want an acknowledgment to n2 of index 2 in term 1", m)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestAHeldMessageIsACopy(t *testing.T) {
 	r.syncDone()
 	if len(r.sent) != 2 || r.sent[0].Type != raft.AppendEntriesResponse ||
 		r.sent[1].Type != raft.RequestVoteResponse || !r.sent[1].VoteGranted || r.sent[1].To != 2 {
-		t.Errorf("it sent %+v", r.sent)
+		t.Errorf("sent %+v, want an AppendEntriesResponse and then a granted vote to n2", r.sent)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestAHeldMessageKeepsItsEntries(t *testing.T) {
 	log[1] = entry(2, 3)
 	for _, held := range r.server.Held() {
 		if want := []raft.Entry{entry(1, 1), entry(1, 2)}; !slices.Equal(held.Message.Entries, want) {
-			t.Errorf("it carries %v, want %v", held.Message.Entries, want)
+			t.Errorf("the held message has entries %v, want %v", held.Message.Entries, want)
 		}
 	}
 }
@@ -200,15 +200,15 @@ func TestAStepBeforeAllIsCarriedOutPanics(t *testing.T) {
 	r := newHarness(t)
 	m := candidate(2, 1)
 	r.server.Receive(&m)
-	mustPanic(t, "a step while a write is owed", func() { r.server.Receive(&m) })
+	mustPanic(t, "a step with a pending write", func() { r.server.Receive(&m) })
 	if !r.server.Busy() {
-		t.Error("nothing tells whose panic it is")
+		t.Error("Busy() = false after a panic, want true")
 	}
 	r.act()
-	mustPanic(t, "a step while a message is owed", func() { r.server.Receive(&m) })
+	mustPanic(t, "a step with a pending message", func() { r.server.Receive(&m) })
 	r.actAll()
 	r.server.Propose(request(1))
-	mustPanic(t, "a step while an answer is owed", func() { r.server.Receive(&m) })
+	mustPanic(t, "a step with a pending response", func() { r.server.Receive(&m) })
 }
 
 // TestAPanicLeavesTheServerStepping checks that the server is still Busy after its node panics, so
@@ -216,15 +216,15 @@ func TestAStepBeforeAllIsCarriedOutPanics(t *testing.T) {
 func TestAPanicLeavesTheServerStepping(t *testing.T) {
 	r := newHarness(t)
 	if r.server.Busy() {
-		t.Error("a new server is in the middle of a step")
+		t.Error("Busy() = true for a new server, want false")
 	}
 	mustPanic(t, "a message of no type", func() { r.server.Receive(&raft.Message{From: 2, Term: 1}) })
 	if !r.server.Busy() {
-		t.Error("nothing tells that the node panicked")
+		t.Error("Busy() = false after the node panicked, want true")
 	}
 	r.start(1)
 	if r.server.Busy() {
-		t.Error("a server that was started anew is still in the middle of a step")
+		t.Error("Busy() = true after Start, want false")
 	}
 }
 
@@ -240,7 +240,7 @@ func TestHeldMessagesReuseTheirMemory(t *testing.T) {
 			s.release()
 		}
 		if s.HeldCount() > 3 || len(s.held) > 8 {
-			t.Fatalf("%d messages wait in room for %d", s.HeldCount(), len(s.held))
+			t.Fatalf("got %d held messages in a buffer of %d, want at most 3 and 8", s.HeldCount(), len(s.held))
 		}
 	}
 	want := uint64(998)

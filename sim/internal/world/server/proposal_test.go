@@ -11,11 +11,11 @@ import (
 func (r *harness) wantAnswers(want ...Answer) {
 	r.t.Helper()
 	if len(r.answers) != len(want) {
-		r.t.Fatalf("clients were told %+v, want %+v", r.answers, want)
+		r.t.Fatalf("got responses %+v, want %+v", r.answers, want)
 	}
 	for i := range want {
 		if r.answers[i] != want[i] {
-			r.t.Fatalf("clients were told %+v, want %+v", r.answers[i], want[i])
+			r.t.Fatalf("got response %+v, want %+v", r.answers[i], want[i])
 		}
 	}
 }
@@ -32,7 +32,7 @@ func TestAClientIsAnsweredWhenItsEntryIsApplied(t *testing.T) {
 	r.wantAnswers(Answer{Request: request(1), Outcome: record.OK, Position: at(2, 1)})
 	r.receive(accepted(2, 1, 3, 1))
 	if len(r.answers) != 2 || r.answers[1].Request.Operation != 2 || r.answers[1].Position != at(3, 1) {
-		t.Errorf("clients were told %+v", r.answers)
+		t.Errorf("got responses %+v, want 2, the second for request 2 at index 3 of term 1", r.answers)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestAnAnswerSaysWhatTheStoreSays(t *testing.T) {
 		want.Request = Request{Client: 2, Operation: uint32(i + 1), Command: commands[i].Encode()}
 		want.Position = at(raft.Index(i+2), 1)
 		if len(r.answers) != len(commands) || r.answers[i] != want {
-			t.Fatalf("%+v: clients were told %+v, want %+v", commands[i], r.answers, want)
+			t.Fatalf("%+v: got responses %+v, want %+v", commands[i], r.answers, want)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestOnlyALeaderTakesProposals(t *testing.T) {
 	r.want("tell 1 refused")
 	r.wantAnswers(Answer{Request: request(1), Outcome: record.Rejected, Leader: 3, Reason: raft.NotLeader})
 	if r.server.Node().LastIndex() != 0 {
-		t.Error("a refused request entered the log")
+		t.Errorf("LastIndex() = %d after a rejected request, want 0", r.server.Node().LastIndex())
 	}
 }
 
@@ -114,7 +114,7 @@ func overwrite(r *harness, with raft.Entry) {
 	r.syncDone()
 	r.syncDone()
 	if r.server.Applied() != 2 {
-		r.t.Fatalf("applied %d, want the other entry at 2", r.server.Applied())
+		r.t.Fatalf("setup: Applied() = %d, want 2, the new leader's entry", r.server.Applied())
 	}
 }
 
@@ -125,7 +125,7 @@ func TestAnOverwrittenEntryIsNotAnswered(t *testing.T) {
 	overwrite(r, entry(2, 9))
 	r.wantAnswers()
 	if len(r.server.waiting) != 0 {
-		t.Errorf("%d requests still wait", len(r.server.waiting))
+		t.Errorf("got %d waiting proposals, want 0", len(r.server.waiting))
 	}
 }
 
@@ -176,7 +176,7 @@ func TestACrashForgetsProposals(t *testing.T) {
 	r.server.Restart()
 	r.receive(appendEntries(2, 2, at(2, 1), 2))
 	if r.server.Applied() != 2 {
-		t.Fatalf("applied %d, want the entry that survived", r.server.Applied())
+		t.Fatalf("Applied() = %d, want 2, the entry that survived the crash", r.server.Applied())
 	}
 	r.wantAnswers()
 }
@@ -247,7 +247,7 @@ func TestARequestOfASessionIsCarriedOutOnce(t *testing.T) {
 	for i, w := range want {
 		a := applied[i]
 		if a.Outcome != w.Outcome || a.Success != w.Success {
-			t.Errorf("entry %d is applied as %+v, want %v %v", a.Index, a, w.Outcome, w.Success)
+			t.Errorf("entry %d: got %+v, want Outcome %v and Success %v", a.Index, a, w.Outcome, w.Success)
 		}
 	}
 }

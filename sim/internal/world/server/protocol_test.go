@@ -49,7 +49,7 @@ func TestTicks(t *testing.T) {
 		}
 	}
 	if len(first) < 10 {
-		t.Errorf("20 servers have their first ticks at %d different times", len(first))
+		t.Errorf("got %d distinct times of the first tick in 20 seeds, want at least 10", len(first))
 	}
 }
 
@@ -102,7 +102,7 @@ func TestALeaderInheritsBeforeItLeads(t *testing.T) {
 	r.server.Fire(raft.ElectionTimer)
 	want := []string{"truncated 1/0", "appended 2/2", "became_leader 0/0", "appended 3/3"}
 	if !slices.Equal(got, want) {
-		t.Errorf("recorded are %q, want %q", got, want)
+		t.Errorf("got records %q, want %q", got, want)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestAGuestKeepsToTheRules(t *testing.T) {
 		s := r.server.asGuest()
 		want := s.rules.Broken(&s.in, &s.out, s.view())
 		if got := recover(); got != contractError(want) || want == "" || !s.Busy() {
-			t.Errorf("the server ends with %v, want %q", got, want)
+			t.Errorf("got panic %v and Busy() = %v, want %q and true", got, s.Busy(), want)
 		}
 		golden.Printf(t, "a request that is neither proposed nor rejected\n\t%s", want)
 	}()
@@ -143,6 +143,6 @@ func TestTheFirstElectionTimeoutIsDrawn(t *testing.T) {
 	r := newHarnessWith(t, config)
 	r.server.Fire(raft.HeartbeatTimer)
 	if due := r.server.Deadline(raft.ElectionTimer); due < 1 || due == vtime.Never {
-		t.Errorf("the election timer runs out at %d", due)
+		t.Errorf("the election timer expires at %d, want a positive, finite time", due)
 	}
 }

@@ -65,7 +65,7 @@ func TestAReadIsAnsweredAfterARound(t *testing.T) {
 	r.receive(roundAck(2))
 	r.wantAnswers(missing(1, 1), missing(2, 1))
 	if r.server.Node().LastIndex() != 1 {
-		t.Errorf("the log has %d entries", r.server.Node().LastIndex())
+		t.Errorf("LastIndex() = %d after reads, want 1", r.server.Node().LastIndex())
 	}
 }
 
@@ -80,14 +80,14 @@ func TestAReadWaitsForWhatIsCommitted(t *testing.T) {
 	r.budget = -1
 	for r.server.Applied() < 2 {
 		if !r.act() {
-			t.Fatal("entry 2 is not applied")
+			t.Fatalf("Applied() = %d with no action left, want 2", r.server.Applied())
 		}
 	}
 	r.actAll()
 	r.proposeGet(2)
 	r.receive(roundAck(1))
 	if last := r.answers[len(r.answers)-1]; last != missing(2, 2) {
-		t.Errorf("the read was answered %+v", last)
+		t.Errorf("got response %+v, want %+v", last, missing(2, 2))
 	}
 }
 
@@ -116,7 +116,8 @@ func TestACrashForgetsReads(t *testing.T) {
 	r.actAll()
 	r.wantAnswers()
 	if r.server.hasReadyRead() || len(r.server.reads) != 0 {
-		t.Error("it still has the read")
+		t.Errorf("after the restart: got %d pending reads (ready: %v), want none",
+			len(r.server.reads), r.server.hasReadyRead())
 	}
 }
 
@@ -165,13 +166,13 @@ func TestALateAnswerGivesNoLease(t *testing.T) {
 	r.clock.Advance(began.Add(100))
 	r.receive(roundAck(1))
 	if !r.server.Overdue().Has(raft.LeaseTimer) || r.deadline(raft.LeaseTimer) != vtime.Never {
-		t.Fatalf("overdue is %b, the timer fires at %d",
+		t.Fatalf("got overdue timers %b and lease deadline %d, want the lease timer overdue and no deadline",
 			r.server.Overdue(), int64(r.deadline(raft.LeaseTimer)))
 	}
 	r.server.FireOverdue(r.server.FirstOverdue())
 	r.actAll()
 	if r.server.Node().HasLease() {
-		t.Error("it has a lease")
+		t.Error("HasLease() = true after the lease expired, want false")
 	}
 }
 
@@ -199,7 +200,7 @@ func TestATransferEndsTheLease(t *testing.T) {
 	r.propose(2)
 	r.want("refused 2", "tell 2 refused")
 	if r.deadline(raft.TransferTimer) == vtime.Never {
-		t.Error("no timer ends the transfer")
+		t.Error("the transfer timer is not armed, want a deadline")
 	}
 }
 
@@ -239,7 +240,7 @@ func TestWaitingReadsCanBeInspected(t *testing.T) {
 		{Request: get(1), Number: 1, Confirmed: true, Index: 1}, {Request: get(2), Number: 2},
 	}
 	if got := r.server.Reads(); !slices.Equal(got, want) {
-		t.Errorf("%+v wait, want %+v", got, want)
+		t.Errorf("Reads() = %+v, want %+v", got, want)
 	}
 	round := raft.ReadRound{Number: 2, Open: true, Covers: 2, Index: 1, Confirmed: raft.SetOf(1)}
 	if got := r.server.Node().Round(); got != round {
@@ -265,7 +266,8 @@ func TestLeaseFor(t *testing.T) {
 		// In the worst case, the leader has the slowest clock and the voters have the fastest.
 		slow, fast := clock{-c.rho}, clock{c.rho}
 		if slow.toVirtual(got) > fast.toVirtual(c.minElection) {
-			t.Errorf("with rho %d a lease of %v outlasts loyalty of %v", c.rho, got, c.minElection)
+			t.Errorf("rho %d: a lease of %v can outlast the minimum election timeout %v, want it to end first",
+				c.rho, got, c.minElection)
 		}
 	}
 }

@@ -29,12 +29,12 @@ func TestElectionTimeoutsFollowTheirDistribution(t *testing.T) {
 		}
 		seen[wait] = true
 		if timer := r.next(); timer != raft.ElectionTimer {
-			t.Fatalf("the %v timer fired", timer)
+			t.Fatalf("the %v timer fired, want the election timer", timer)
 		}
 		r.fire(raft.ElectionTimer)
 	}
 	if len(seen) < 80 {
-		t.Errorf("200 elections had only %d different timeouts", len(seen))
+		t.Errorf("got %d distinct timeouts in 200 elections, want at least 80", len(seen))
 	}
 }
 
@@ -59,7 +59,7 @@ func TestCandidatesCanHaveATimeoutOfTheirOwn(t *testing.T) {
 		usual.fire(raft.ElectionTimer)
 	}
 	if len(seen) < 15 {
-		t.Errorf("20 candidates waited for %d different times", len(seen))
+		t.Errorf("got %d distinct candidate timeouts in 20 elections, want at least 15", len(seen))
 	}
 	for _, one := range []*harness{r, usual} {
 		one.clock.Advance(100_000)
@@ -80,7 +80,7 @@ func TestHearingFromALeaderKeepsTheElectionTimeout(t *testing.T) {
 		r.wantDeadline(raft.ElectionTimer, now.Add(timeout))
 	}
 	if r.server.timers.electionDraws != 2 {
-		t.Errorf("%d draws, want 2", r.server.timers.electionDraws)
+		t.Errorf("sampled %d election timeouts, want 2", r.server.timers.electionDraws)
 	}
 }
 
@@ -110,7 +110,8 @@ func TestARefusedCandidateGetsNoTime(t *testing.T) {
 	r.wantDeadline(raft.ElectionTimer, before)
 	r.receive(candidate(2, 1))
 	if r.deadline(raft.ElectionTimer) < 20+150 {
-		t.Error("a vote that is granted again gives the candidate no time")
+		t.Errorf("after granting the vote again: got election deadline %d, want at least 170",
+			int64(r.deadline(raft.ElectionTimer)))
 	}
 }
 
@@ -138,17 +139,18 @@ func TestTimersCanBeOff(t *testing.T) {
 	r.wantDeadline(raft.ElectionTimer, vtime.Never)
 	r.server.ExpireElectionTimer()
 	if timer := r.next(); timer != raft.ElectionTimer || r.clock.Now() != 0 {
-		t.Fatalf("to stand for election made the %v timer fire at %v", timer, r.clock.Now())
+		t.Fatalf("after ExpireElectionTimer: the %v timer fired at %v, want the election timer at 0",
+			timer, r.clock.Now())
 	}
 	r.lead()
 	if timer := r.next(); timer != 0 {
-		t.Fatalf("the %v timer fired, and both are off", timer)
+		t.Fatalf("the %v timer fired, want none while both are disabled", timer)
 	}
 	r.receive(appendEntries(2, 5, at(0, 0), 0))
 	r.crash()
 	r.server.Restart()
 	if timer := r.next(); timer != 0 {
-		t.Fatalf("the %v timer fired, and both are off", timer)
+		t.Fatalf("the %v timer fired after a restart, want none while both are disabled", timer)
 	}
 }
 
@@ -158,10 +160,10 @@ func TestStandingForElectionFiresTheElectionTimer(t *testing.T) {
 	r := newHarness(t)
 	r.server.ExpireElectionTimer()
 	if timer := r.next(); timer != raft.ElectionTimer || r.clock.Now() != 0 {
-		t.Fatalf("the %v timer fired at %v", timer, r.clock.Now())
+		t.Fatalf("the %v timer fired at %v, want the election timer at 0", timer, r.clock.Now())
 	}
 	if timer := r.next(); timer != 0 {
-		t.Fatalf("the %v timer fired a second time, at %v", timer, r.clock.Now())
+		t.Fatalf("the %v timer fired at %v, want no second timeout", timer, r.clock.Now())
 	}
 }
 
@@ -183,7 +185,7 @@ func TestElectionTimeoutsContinueAfterACrash(t *testing.T) {
 	other := newHarness(t)
 	other.start(2)
 	if slices.Equal(nextTimeouts(other), want) {
-		t.Error("another seed draws the same waits")
+		t.Error("got the same election timeouts with another seed, want different ones")
 	}
 }
 
@@ -211,7 +213,7 @@ func TestTimersThatRanOutDuringAPauseAreOverdue(t *testing.T) {
 	r.server.Resume()
 	overdue := r.server.Overdue()
 	if !overdue.Has(raft.HeartbeatTimer) || !overdue.Has(raft.ElectionTimer) {
-		t.Errorf("overdue are %b, want both", overdue)
+		t.Errorf("Overdue() = %b, want the heartbeat and election timers", overdue)
 	}
 	r.want("paused", "resumed")
 	for r.server.Overdue() != 0 {
@@ -221,7 +223,7 @@ func TestTimersThatRanOutDuringAPauseAreOverdue(t *testing.T) {
 	r.server.Pause()
 	r.server.Resume()
 	if again := r.server.Overdue(); again != 0 {
-		t.Errorf("%b are overdue a second time", again)
+		t.Errorf("Overdue() = %b after a second pause, want none", again)
 	}
 }
 
@@ -233,10 +235,10 @@ func TestTimersThatOutlastAPauseAreOnTime(t *testing.T) {
 	r.clock.Advance(20)
 	r.server.Resume()
 	if overdue := r.server.Overdue(); overdue != 0 {
-		t.Errorf("%b are overdue", overdue)
+		t.Errorf("Overdue() = %b, want none", overdue)
 	}
 	if timer := r.next(); timer != raft.ElectionTimer || r.clock.Now() != deadline {
-		t.Errorf("the %v timer fired at %v, want %v", timer, r.clock.Now(), deadline)
+		t.Errorf("the %v timer fired at %v, want the election timer at %v", timer, r.clock.Now(), deadline)
 	}
 }
 
@@ -251,10 +253,10 @@ func TestACrashForgetsOverdueTimers(t *testing.T) {
 	r.server.Pause()
 	r.server.Resume()
 	if overdue := r.server.Overdue(); overdue != 0 {
-		t.Errorf("%b are overdue from an earlier life", overdue)
+		t.Errorf("Overdue() = %b after a restart, want none", overdue)
 	}
 	if timer := r.next(); timer != raft.ElectionTimer {
-		t.Errorf("the %v timer fired, want the new life's first", timer)
+		t.Errorf("the %v timer fired first after the restart, want the election timer", timer)
 	}
 }
 
@@ -272,13 +274,13 @@ func TestADiskWorksDuringAPause(t *testing.T) {
 	}
 	r.server.Resume()
 	if !r.server.HasDiskUpdate() {
-		t.Fatal("the server does not hear of the sync that was done during its pause")
+		t.Fatal("HasDiskUpdate() = false after a sync during the pause, want true")
 	}
 	r.server.NotifyPersisted()
 	r.actAll()
 	r.want("resumed", "persisted 1", "send RequestVoteResponse to n2")
 	if r.server.HasDiskUpdate() {
-		t.Error("the same news again")
+		t.Error("HasDiskUpdate() = true after NotifyPersisted, want false")
 	}
 }
 
@@ -295,7 +297,7 @@ func TestAnOverdueElectionComesBeforeTheNews(t *testing.T) {
 	overdue := r.server.Overdue()
 	r.newLines()
 	if !overdue.Has(raft.ElectionTimer) {
-		t.Fatal("the election timer did not run out")
+		t.Fatalf("setup: Overdue() = %b, want the election timer", overdue)
 	}
 	r.fire(raft.ElectionTimer)
 	r.want("timer_fired", "became_candidate", "written 2", "sync 2",
@@ -315,7 +317,8 @@ func TestACrashDuringAPauseKeepsWhatTheDiskDid(t *testing.T) {
 	r.crash()
 	r.server.Restart()
 	if got := r.server.Node().Hard(); got.VotedFor != 2 || r.server.HasDiskUpdate() {
-		t.Errorf("it came back with %+v, news %v", got, r.server.HasDiskUpdate())
+		t.Errorf("restarted with %+v and HasDiskUpdate() = %v, want a vote for n2 and false",
+			got, r.server.HasDiskUpdate())
 	}
 }
 
@@ -328,7 +331,7 @@ func TestTimerSourcesNameServerAndTimer(t *testing.T) {
 				t.Errorf("source %d is %v's %v timer, want %v's %v", source, gotID, gotTimer, id, timer)
 			}
 			if seen[source] || source > vtime.MaxSource {
-				t.Errorf("source %d is another's, or too great", source)
+				t.Errorf("TimerSource() = %d, want a unique value of at most MaxSource", source)
 			}
 			seen[source] = true
 		}
@@ -350,7 +353,7 @@ func TestAPauseBetweenTwoActions(t *testing.T) {
 	r.server.NotifyPersisted()
 	r.actAll()
 	if len(r.sent) != 1 || !r.sent[0].VoteGranted {
-		t.Errorf("it sent %+v", r.sent)
+		t.Errorf("sent %+v, want one granted vote", r.sent)
 	}
 }
 
@@ -362,9 +365,9 @@ func TestATimerThatIsArmedAnewIsNotOverdue(t *testing.T) {
 	r.server.Postpone(raft.ElectionTimer)
 	r.receive(raft.Message{Type: raft.AppendEntries, From: 2, To: 1, Term: 1})
 	if overdue := r.server.Overdue(); overdue != 0 {
-		t.Errorf("%b are overdue", overdue)
+		t.Errorf("Overdue() = %b, want none", overdue)
 	}
 	if r.deadline(raft.ElectionTimer) <= r.clock.Now() {
-		t.Error("the server does not wait for its leader")
+		t.Errorf("got election deadline %v, want after %v", r.deadline(raft.ElectionTimer), r.clock.Now())
 	}
 }

@@ -56,7 +56,7 @@ func checkRecover(t *testing.T, boundaries [2][]byte, records []byte) {
 	first, err := Recover(boundaries, 0, read)
 	again, againErr := Recover(boundaries, 0, read)
 	if !reflect.DeepEqual(first, again) || err != againErr {
-		t.Fatalf("%+v %v, then %+v %v", first, err, again, againErr)
+		t.Fatalf("second Recover() = %+v, %v; want %+v, %v again", again, againErr, first, err)
 	}
 	if err != nil {
 		return
@@ -67,6 +67,6 @@ func checkRecover(t *testing.T, boundaries [2][]byte, records []byte) {
 	node.Init(1, raft.Membership{Voters: raft.Servers(3)}, raft.Options{}, &out)
 	node.Restart(first.Durable, &out)
 	if !slices.Equal(before, first.Entries) {
-		t.Fatal("a server rewrites what its disk gives back")
+		t.Fatalf("Restart changed the recovered entries to %+v, want %+v", first.Entries, before)
 	}
 }

@@ -105,11 +105,12 @@ func TestATornTailIsCut(t *testing.T) {
 		d.records[4] = last[:length]
 		got := d.mustRecover(t)
 		if got.Through != 6 || got.Damage != "" || got.Lacks != (raft.Loss{}) {
-			t.Fatalf("torn after %d bytes: through %d, lost %+v, %q",
+			t.Fatalf("torn after %d bytes: got Through %d, loss %+v, and damage %q, want 6 and no loss or damage",
 				length, got.Through, got.Lacks, got.Damage)
 		}
 		if got.CurrentTerm != 1 || len(got.Entries) != 1 || got.Entries[0].Kind != raft.Configuration {
-			t.Fatalf("torn after %d bytes: %+v", length, got.Durable)
+			t.Fatalf("torn after %d bytes: got %+v, want term 1 and only the configuration entry",
+				length, got.Durable)
 		}
 	}
 }
@@ -128,10 +129,11 @@ func TestRecordsMissingBeforeTheBoundaryAreReported(t *testing.T) {
 				t.Fatalf("record %d, bit %d: through %d, want %d", at, bit, got.Through, through)
 			}
 			if got.HardState.CurrentTerm != 4 || got.Lacks.LogState != (raft.LogState{Index: 3, Term: 4}) {
-				t.Fatalf("record %d, bit %d: %+v", at, bit, got.HardState)
+				t.Fatalf("record %d, bit %d: got %+v, want term 4 and a loss through index 3 of term 4",
+					at, bit, got.HardState)
 			}
 			if got.Damage == "" {
-				t.Fatalf("record %d, bit %d: nothing is told", at, bit)
+				t.Fatalf("record %d, bit %d: got no description of the damage, want one", at, bit)
 			}
 		}
 	}
@@ -170,7 +172,8 @@ func TestARecordInTheWrongPlaceIsDamage(t *testing.T) {
 			d.records[to] = d.records[from]
 			got := d.mustRecover(t)
 			if got.Damage == "" || got.Lacks.LogState != (raft.LogState{Index: 3, Term: 4}) {
-				t.Errorf("record %d in the place of %d: %+v, %q", from, to, got.HardState, got.Damage)
+				t.Errorf("record %d written over %d: got %+v and damage %q, "+
+					"want damage and a loss through index 3 of term 4", from, to, got.HardState, got.Damage)
 			}
 		}
 	}
@@ -185,11 +188,11 @@ func TestALossIsRememberedAfterAnother(t *testing.T) {
 	b.HardState.Lacks = first
 	d.boundaries[0] = b.Append(nil)
 	if got := d.mustRecover(t); got.Lacks != first {
-		t.Errorf("lacks %+v, want %+v", got.Lacks, first)
+		t.Errorf("got loss %+v, want %+v", got.Lacks, first)
 	}
 	d.records[2] = nil
 	if got := d.mustRecover(t); got.Lacks != first {
-		t.Errorf("lacks %+v, want %+v", got.Lacks, first)
+		t.Errorf("after a second loss: got %+v, want %+v", got.Lacks, first)
 	}
 }
 
@@ -209,6 +212,6 @@ func TestALossKnowsWhatIsNewer(t *testing.T) {
 		return records[0].Append(nil) // the second record is lost
 	})
 	if want := (raft.Loss{LogState: last, Highest: 6}); err != nil || got.Lacks != want {
-		t.Errorf("lacks %+v, want %+v: %v", got.Lacks, want, err)
+		t.Errorf("got loss %+v and error %v, want %+v and no error", got.Lacks, err, want)
 	}
 }
