@@ -89,7 +89,7 @@ var exemptTables = []struct{ scenario, text, why string }{
 	{"split-vote", "[regions]", "the link names them"},
 	{"move-region", "[", "a plan whose steps need one another; sim/docs/operating/maintenance.md describes it"},
 	{"witness", "[regions]", "the links name them"},
-	{"follow-clients", "[", "it is about who leads; TestTheLeaderFollowsTheClients has the rest"},
+	{"follow-clients", "[", "it is about who leads; TestFollowClients_MovesLeaderToRegionWithMostClients has the rest"},
 	{"read-replicas", "[regions]", "the links name them"},
 	{"read-replicas", "[[server]]", "each of the two is enough"},
 	{"read-replicas", "[[network.link]]", "nobody waits for these servers, near or far"},

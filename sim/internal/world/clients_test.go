@@ -16,10 +16,10 @@ func (s trace) byClient(number uint32) trace {
 	return s.where(func(r *record.Record) bool { return r.Client == number })
 }
 
-// TestRequestsToServersThatAreDown checks that a client whose server has crashed learns of the
-// crash at once and sends the request to the new leader. If the server lost power instead, the
-// client must wait for its timeout.
-func TestRequestsToServersThatAreDown(t *testing.T) {
+// TestClient_RetriesAfterCrashButTimesOutAfterPowerLoss checks that a client whose server has
+// crashed learns of the crash at once and sends the request to the new leader. If the server lost
+// power instead, the client must wait for its timeout.
+func TestClient_RetriesAfterCrashButTimesOutAfterPowerLoss(t *testing.T) {
 	for _, test := range []struct {
 		do  record.Verb
 		why string
@@ -51,10 +51,10 @@ func TestRequestsToServersThatAreDown(t *testing.T) {
 	}
 }
 
-// TestAClientGivesUpAServerThatStaysDown checks that a client gives up at its timeout if the only
+// TestClient_TimesOutIfServerStaysDown checks that a client gives up at its timeout if the only
 // server stays down. The outcome may be Unknown, because the client may not yet know that its last
 // connection was refused.
-func TestAClientGivesUpAServerThatStaysDown(t *testing.T) {
+func TestClient_TimesOutIfServerStaysDown(t *testing.T) {
 	config := defaultWorld(with(on(record.Crash, 1, 100*ms, 0)), func(c *Config) {
 		c.Servers, c.Client.ThinkTime, c.Duration = 1, constantly(30*ms), 5*vtime.Second
 	})
@@ -108,9 +108,9 @@ func TestACrashClosesConnections(t *testing.T) {
 	}
 }
 
-// TestALeaderLearnsThatAnotherServerIsDown checks that a leader is notified once for each crash of
+// TestLeader_IsNotifiedOfPeerCrash checks that a leader is notified once for each crash of
 // a peer. It is not notified after a power loss or across a cut link.
-func TestALeaderLearnsThatAnotherServerIsDown(t *testing.T) {
+func TestLeader_IsNotifiedOfPeerCrash(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		faults []fault.Fault
@@ -148,9 +148,9 @@ func TestClientsWaitForALeader(t *testing.T) {
 	}
 }
 
-// TestARefusedClientAsksTheLeaderNext checks that a client sends its next request to the leader
+// TestClient_UsesLeaderAfterRejection checks that a client sends its next request to the leader
 // after a rejection.
-func TestARefusedClientAsksTheLeaderNext(t *testing.T) {
+func TestClient_UsesLeaderAfterRejection(t *testing.T) {
 	config := defaultWorld(func(c *Config) {
 		c.Client.Script = []client.Scripted{
 			{At: instant(100 * ms), Client: 1, Action: record.Get, Key: "a", Via: 2},
@@ -208,7 +208,7 @@ func TestClientsLearnOfTheNewLeader(t *testing.T) {
 	}
 }
 
-func TestClientsThinkBeforeTheyAsk(t *testing.T) {
+func TestClient_WaitsThinkTimeBeforeEachRequest(t *testing.T) {
 	config := defaultWorld(func(c *Config) { c.Client.ThinkTime = between(30*ms, 60*ms) })
 	records, _ := run(t, config, 1)
 	for number := uint32(1); number <= config.Clients; number++ {
@@ -223,9 +223,9 @@ func TestClientsThinkBeforeTheyAsk(t *testing.T) {
 	}
 }
 
-// TestLostRequestsAndAnswersAreRecorded checks that the loss of a request or a response is
+// TestClient_LostRequestOrResponseEndsAsUnknown checks that the loss of a request or a response is
 // recorded, and that the request ends with an unknown outcome.
-func TestLostRequestsAndAnswersAreRecorded(t *testing.T) {
+func TestClient_LostRequestOrResponseEndsAsUnknown(t *testing.T) {
 	config := defaultWorld(func(c *Config) { c.Network.Loss = 200_000_000; c.Client.Requests = 20 })
 	records, ending := run(t, config, 1)
 	wantEnding(t, ending, record.Settled)

@@ -11,7 +11,7 @@ import (
 // requests account for 20 allocations, and the rest is slack.
 const maxAllocations = 30
 
-func TestARunAllocatesLittle(t *testing.T) {
+func TestRun_AllocationsStayWithinLimit(t *testing.T) {
 	var c World
 	config := defaultWorld()
 	discard := func(*record.Record) {}
@@ -25,9 +25,9 @@ func TestARunAllocatesLittle(t *testing.T) {
 	}
 }
 
-// TestALongerRunAllocatesNoMore checks that events, messages, and syncs do not allocate: without
-// clients, a longer run allocates no more than a short one.
-func TestALongerRunAllocatesNoMore(t *testing.T) {
+// TestRun_AllocationsDoNotGrowWithDuration checks that events, messages, and syncs do not allocate:
+// without clients, a longer run allocates no more than a short one.
+func TestRun_AllocationsDoNotGrowWithDuration(t *testing.T) {
 	cost := func(seconds vtime.Duration) float64 {
 		var c World
 		config := defaultWorld(withFaults, lasting(seconds*vtime.Second))

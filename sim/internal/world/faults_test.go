@@ -35,7 +35,7 @@ func wantTimes(t *testing.T, what string, s trace, want ...vtime.Duration) {
 	}
 }
 
-func TestACrashAndItsEnds(t *testing.T) {
+func TestCrash_EndsAfterDurationOrRestart(t *testing.T) {
 	restart := on(record.Restart, 2, 200*ms, 0)
 	for _, test := range []struct {
 		name                       string
@@ -70,7 +70,7 @@ func TestACrashAndItsEnds(t *testing.T) {
 	}
 }
 
-func TestFaultsThatFindTheirTarget(t *testing.T) {
+func TestFault_ResolvesTargetByRole(t *testing.T) {
 	for seed := range uint64(20) {
 		config := defaultWorld(lasting(3*vtime.Second),
 			with(crashOf(fault.Leader, vtime.Second, 0), crashOf(fault.Follower, vtime.Second, 0),
@@ -94,9 +94,9 @@ func TestFaultsThatFindTheirTarget(t *testing.T) {
 	}
 }
 
-// TestAFaultWithoutATarget checks that a fault that finds no target is recorded as such and ends at
-// once, so that the run does not wait for its duration.
-func TestAFaultWithoutATarget(t *testing.T) {
+// TestFault_EndsAtOnceWithoutTarget checks that a fault that finds no target is recorded as such
+// and ends at once, so that the run does not wait for its duration.
+func TestFault_EndsAtOnceWithoutTarget(t *testing.T) {
 	never := func(c *Config) { c.FirstLeader = raft.None }
 	records, _ := run(t, defaultWorld(never, with(crashOf(fault.Leader, ms, vtime.Minute/2))), 1)
 	began := records.of(record.FaultBegan).wantOne(t, "the fault")
@@ -197,9 +197,9 @@ func TestACutStopsMessagesInFlight(t *testing.T) {
 	}
 }
 
-// TestMessagesOutliveACrashOfTheirReceiver checks that a message sent before its receiver crashes
-// is delivered if the receiver has restarted by the time it arrives.
-func TestMessagesOutliveACrashOfTheirReceiver(t *testing.T) {
+// TestMessage_IsDeliveredAfterReceiverRestarts checks that a message sent before its receiver
+// crashes is delivered if the receiver has restarted by the time it arrives.
+func TestMessage_IsDeliveredAfterReceiverRestarts(t *testing.T) {
 	slow := func(c *Config) { c.Network.Latency = constantly(30 * ms) }
 	records, _ := run(t, defaultWorld(slow, lasting(vtime.Second), with(on(record.Crash, 2, 70*ms, 5*ms))), 1)
 	came := records.of(record.Delivered).between(75*ms, 100*ms).where(
@@ -210,9 +210,9 @@ func TestMessagesOutliveACrashOfTheirReceiver(t *testing.T) {
 	records.of(record.Lost).wantNone(t, "losses during the 5ms crash")
 }
 
-// TestMessagesOutliveACrashOfTheirSender checks that messages in flight are delivered after their
-// sender has crashed.
-func TestMessagesOutliveACrashOfTheirSender(t *testing.T) {
+// TestMessage_IsDeliveredAfterSenderCrashes checks that messages in flight are delivered after
+// their sender has crashed.
+func TestMessage_IsDeliveredAfterSenderCrashes(t *testing.T) {
 	records, _ := run(t, defaultWorld(fixedDelays, lasting(vtime.Second), with(on(record.Crash, 1, ms+1, 0))), 1)
 	for _, r := range records.of(record.Sent).where(func(r *record.Record) bool { return r.Server == 1 }) {
 		records.of(record.Delivered).where(func(d *record.Record) bool {
@@ -224,9 +224,9 @@ func TestMessagesOutliveACrashOfTheirSender(t *testing.T) {
 	}
 }
 
-// TestASyncDoesNotOutliveACrash checks that a sync in progress at a crash has no effect, even if
+// TestCrash_CancelsSyncInProgress checks that a sync in progress at a crash has no effect, even if
 // the server restarts before the sync would have finished.
-func TestASyncDoesNotOutliveACrash(t *testing.T) {
+func TestCrash_CancelsSyncInProgress(t *testing.T) {
 	slow := func(c *Config) { c.Server.Disk.Fsync = constantly(40 * ms) }
 	for _, lose := range []bool{true, false} {
 		config := defaultWorld(slow, lasting(vtime.Second), with(on(record.Crash, 1, 10*ms, 10*ms)),

@@ -66,9 +66,9 @@ func countPending(c *World) int {
 	return n + entries/entriesPerEvent
 }
 
-// TestPendingIsCounted checks that the incrementally maintained amount of pending work matches a
-// full recount.
-func TestPendingIsCounted(t *testing.T) {
+// TestPending_MatchesFullRecount checks that the incrementally maintained amount of pending work
+// matches a full recount.
+func TestPending_MatchesFullRecount(t *testing.T) {
 	var used World
 	waited, most := 0, 0
 	longest := deeptest.Of[uint64](3000, 30)
@@ -90,10 +90,10 @@ func TestPendingIsCounted(t *testing.T) {
 	}
 }
 
-// TestAWorldThatFloodsItselfEnds checks that a run ends right after the event that exceeds the
-// limit on pending work. The limit must not affect the run before that event. The test covers runs
-// with and without stops, in new and reused worlds.
-func TestAWorldThatFloodsItselfEnds(t *testing.T) {
+// TestRun_EndsWhenPendingWorkExceedsLimit checks that a run ends right after the event that exceeds
+// the limit on pending work. The limit must not affect the run before that event. The test covers
+// runs with and without stops, in new and reused worlds.
+func TestRun_EndsWhenPendingWorkExceedsLimit(t *testing.T) {
 	manyClients := func(c *Config) {
 		c.Clients, c.Client.Requests = 20, 500
 		c.Network.Latency = between(0, 2*vtime.Second)
@@ -135,8 +135,8 @@ func TestAWorldThatFloodsItselfEnds(t *testing.T) {
 	}
 }
 
-// TestAResetDropsWhatAFloodNeeded checks that Reset frees the oversized buffers of waiting events.
-func TestAResetDropsWhatAFloodNeeded(t *testing.T) {
+// TestReset_FreesOversizedBuffers checks that Reset frees the oversized buffers of waiting events.
+func TestReset_FreesOversizedBuffers(t *testing.T) {
 	config := defaultWorld()
 	var c World
 	c.Reset(config, 1, nil)
@@ -151,9 +151,10 @@ func TestAResetDropsWhatAFloodNeeded(t *testing.T) {
 	}
 }
 
-// TestAFloodIsBoundedAndForgotten checks that a world uses at most 500 MB when it reaches the real
-// limit on pending work. The next Reset must free that memory and leave the world like new.
-func TestAFloodIsBoundedAndForgotten(t *testing.T) {
+// TestFlood_UsesBoundedMemoryThatResetFrees checks that a world uses at most 500 MB when it reaches
+// the real limit on pending work. The next Reset must free that memory and leave the world like
+// new.
+func TestFlood_UsesBoundedMemoryThatResetFrees(t *testing.T) {
 	deeptest.Only(t, "it takes several hundred MB")
 	if testing.Short() {
 		t.Skip("it takes several hundred MB")

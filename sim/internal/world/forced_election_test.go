@@ -10,10 +10,10 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestAServerThatIsToldToStandFollowsItsOwnRules checks that a forced election behaves like an
+// TestForcedElection_RespectsPreVoteAndCheckQuorum checks that a forced election behaves like an
 // election timeout. With PreVote, the server starts a pre-vote, which servers with a live leader
 // reject. Without PreVote, the server deposes the leader.
-func TestAServerThatIsToldToStandFollowsItsOwnRules(t *testing.T) {
+func TestForcedElection_RespectsPreVoteAndCheckQuorum(t *testing.T) {
 	const at = 200 * ms
 	noTraffic := func(c *Config) {
 		c.Network.Latency = constantly(2 * ms)
@@ -43,9 +43,10 @@ func TestAServerThatIsToldToStandFollowsItsOwnRules(t *testing.T) {
 	}
 }
 
-// TestAServerStandsWhenItIsToldTo checks that a server can be told to start an election even if
-// election timeouts are disabled, and that a busy server starts it once it is free.
-func TestAServerStandsWhenItIsToldTo(t *testing.T) {
+// TestForcedElection_StartsWithTimeoutsDisabled checks that a server can be told to start an
+// election even if election timeouts are disabled, and that a busy server starts it once it is
+// free.
+func TestForcedElection_StartsWithTimeoutsDisabled(t *testing.T) {
 	const at = 200 * ms
 	slow := on(record.SlowCPU, 2, 100*ms, 0)
 	slow.By = constantly(7 * ms)

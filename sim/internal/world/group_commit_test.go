@@ -7,9 +7,9 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestOneSyncForAGroup checks that if syncs block the servers, group commit makes them at least
-// three times as fast.
-func TestOneSyncForAGroup(t *testing.T) {
+// TestGroupCommit_SpeedsUpBlockingSyncs checks that if syncs block the servers, group commit makes
+// them at least three times as fast.
+func TestGroupCommit_SpeedsUpBlockingSyncs(t *testing.T) {
 	took := func(group bool) vtime.Duration {
 		config := defaultWorld(func(c *Config) {
 			c.Clients, c.Client.Requests, c.Client.ThinkTime = 20, 20, constantly(0)

@@ -42,9 +42,9 @@ func TestGroupsShareTheFaultsOfTheirMachines(t *testing.T) {
 	}
 }
 
-// TestQueuesGiveUp checks that messages that wait too long in the inbox of a paused server are
-// dropped.
-func TestQueuesGiveUp(t *testing.T) {
+// TestInbox_DropsMessagesOlderThanGiveUp checks that messages that wait too long in the inbox of a
+// paused server are dropped.
+func TestInbox_DropsMessagesOlderThanGiveUp(t *testing.T) {
 	for _, limit := range []vtime.Duration{0, 300 * ms} {
 		config := defaultWorld(lasting(3*vtime.Second), with(on(record.Pause, 2, vtime.Second, vtime.Second)))
 		config.Network.GiveUp = limit

@@ -40,9 +40,9 @@ func onLink(do record.Verb, from, to raft.ServerID) fault.Fault {
 		By: constantly(300 * ms)}
 }
 
-// TestAllHeals checks that permanent faults, alone or combined, end when all servers heal, and that
-// the cluster then converges.
-func TestAllHeals(t *testing.T) {
+// TestHeal_EndsAllFaultsAndConverges checks that permanent faults, alone or combined, end when all
+// servers heal, and that the cluster then converges.
+func TestHeal_EndsAllFaultsAndConverges(t *testing.T) {
 	var all []fault.Fault
 	for _, f := range []fault.Fault{
 		partition(raft.SetOf(1), raft.SetOf(2), raft.SetOf(3), raft.SetOf(4, 5)),
@@ -124,9 +124,9 @@ func wantConverged(t *testing.T, c *World) {
 	}
 }
 
-// TestTheRestStaysAsItIs checks that faults end on the servers that heal but stay active on the
-// other servers, even past their duration.
-func TestTheRestStaysAsItIs(t *testing.T) {
+// TestHeal_KeepsFaultsOnUnhealedServers checks that faults end on the servers that heal but stay
+// active on the other servers, even past their duration.
+func TestHeal_KeepsFaultsOnUnhealedServers(t *testing.T) {
 	for seed := range uint64(20) {
 		config := defaultWorld(core(1, 2, 3), with(
 			on(record.Crash, 1, 100*ms, 0),
@@ -173,9 +173,9 @@ func TestTheRestStaysAsItIs(t *testing.T) {
 	}
 }
 
-// TestTheRestIsReachedWhereItDisturbsNobody checks that healing does not isolate the unhealed
+// TestHeal_DoesNotIsolateHarmlessUnhealedServers checks that healing does not isolate the unhealed
 // servers if they are unable to disrupt the healed ones. Links that were already cut stay cut.
-func TestTheRestIsReachedWhereItDisturbsNobody(t *testing.T) {
+func TestHeal_DoesNotIsolateHarmlessUnhealedServers(t *testing.T) {
 	var c World
 	config := defaultWorld(core(1, 2, 3), with(on(record.Isolate, 1, 100*ms, 0), onLink(record.Cut, 2, 4)))
 	runUntil(&c, config, 1, afterInstant(instant(500*ms)))
@@ -195,10 +195,10 @@ func TestTheRestIsReachedWhereItDisturbsNobody(t *testing.T) {
 	}
 }
 
-// TestTimeUnderAnOutsiderDoesNotCount checks that the second phase is extended while an unhealed
-// server is leader and can reach the healed servers. The extension may at most double the length of
-// the phase.
-func TestTimeUnderAnOutsiderDoesNotCount(t *testing.T) {
+// TestSecondPhase_IsExtendedWhileUnhealedServerIsLeader checks that the second phase is extended
+// while an unhealed server is leader and can reach the healed servers. The extension may at most
+// double the length of the phase.
+func TestSecondPhase_IsExtendedWhileUnhealedServerIsLeader(t *testing.T) {
 	for _, test := range []struct {
 		cut  bool
 		want vtime.Duration // 1 if the phase is extended, 0 if not
@@ -295,9 +295,9 @@ func TestARunThatSettlesHasNoSecondPhase(t *testing.T) {
 	}
 }
 
-// TestAWorldThatIsStuck checks that the second phase lasts exactly until its time limit if no
-// server can become leader.
-func TestAWorldThatIsStuck(t *testing.T) {
+// TestSecondPhase_LastsUntilLimitWithoutLeader checks that the second phase lasts exactly until its
+// time limit if no server can become leader.
+func TestSecondPhase_LastsUntilLimitWithoutLeader(t *testing.T) {
 	config := defaultWorld(healing, func(c *Config) {
 		c.FirstLeader = raft.None
 		c.Server.ElectionTimeout = constantly(0)
@@ -310,10 +310,10 @@ func TestAWorldThatIsStuck(t *testing.T) {
 	}
 }
 
-// TestMessagesThatHadNotLeftAreLost checks that messages still queued behind a saturated link are
-// dropped when the link heals. Otherwise followers would keep hearing from a former leader for
-// minutes.
-func TestMessagesThatHadNotLeftAreLost(t *testing.T) {
+// TestHeal_DropsMessagesQueuedOnSaturatedLink checks that messages still queued behind a saturated
+// link are dropped when the link heals. Otherwise followers would keep hearing from a former leader
+// for minutes.
+func TestHeal_DropsMessagesQueuedOnSaturatedLink(t *testing.T) {
 	config := defaultWorld(healing, func(c *Config) {
 		c.Heal, c.Duration, c.Network.Bandwidth = Heal{}, 20*vtime.Second, 1000
 	})
@@ -362,9 +362,9 @@ func TestNoFaultBeginsInTheSecondPhase(t *testing.T) {
 	}
 }
 
-// TestNoWriteGoesAstrayInTheSecondPhase checks that healing cancels a lose_write fault that has not
+// TestHeal_CancelsPendingLoseWrite checks that healing cancels a lose_write fault that has not
 // affected a write yet.
-func TestNoWriteGoesAstrayInTheSecondPhase(t *testing.T) {
+func TestHeal_CancelsPendingLoseWrite(t *testing.T) {
 	config := defaultWorld(healing, with(on(record.Pause, 3, 100*ms, 0), on(record.LoseWrite, 3, 200*ms, 0)),
 		func(c *Config) { c.Heal = Heal{} })
 	records, ending := run(t, config, 1)
@@ -377,10 +377,10 @@ func TestNoWriteGoesAstrayInTheSecondPhase(t *testing.T) {
 	}
 }
 
-// TestTheCoreIsDrawn checks that a random set of servers to heal is always a majority and can be
-// saved in a scenario. Across seeds, every size of majority must occur, and every server must
-// sometimes be left out.
-func TestTheCoreIsDrawn(t *testing.T) {
+// TestHeal_SamplesRandomMajority checks that a random set of servers to heal is always a majority
+// and can be saved in a scenario. Across seeds, every size of majority must occur, and every server
+// must sometimes be left out.
+func TestHeal_SamplesRandomMajority(t *testing.T) {
 	for servers := 1; servers <= 7; servers++ {
 		for _, kind := range []HealKind{0, HealAll, HealCore, HealRandom} {
 			config := defaultWorld(func(c *Config) { c.Servers, c.Heal.Kind = servers, kind })
@@ -436,10 +436,10 @@ func TestTheCoreIsDrawn(t *testing.T) {
 	}
 }
 
-// TestLinksThatAreBadByThemselvesHeal checks that healing also applies to links that the
+// TestHeal_FixesLinksConfiguredAsUnreliable checks that healing also applies to links that the
 // configuration, rather than a fault, makes unreliable. In the second phase they must be reliable
 // and have only their base latency.
-func TestLinksThatAreBadByThemselvesHeal(t *testing.T) {
+func TestHeal_FixesLinksConfiguredAsUnreliable(t *testing.T) {
 	bad := func(c *Config) {
 		c.Network.Link = network.Link{
 			Latency: between(2*ms, 9*ms), Loss: random.One / 2, Duplicate: random.One / 2, Bandwidth: 2000,

@@ -110,10 +110,10 @@ func TestLatencyDependsOnTheRegions(t *testing.T) {
 	}
 }
 
-// TestABottleneckMakesMessagesQueue checks that heartbeats of 100 bytes every 20 ms saturate a link
-// of 4,000 bytes per second. A message is transmitted after all earlier ones, and its latency
-// starts when its transmission ends.
-func TestABottleneckMakesMessagesQueue(t *testing.T) {
+// TestBandwidth_QueuesMessagesOnSaturatedLink checks that heartbeats of 100 bytes every 20 ms
+// saturate a link of 4,000 bytes per second. A message is transmitted after all earlier ones, and
+// its latency starts when its transmission ends.
+func TestBandwidth_QueuesMessagesOnSaturatedLink(t *testing.T) {
 	const bandwidth = 4000
 	narrow := func(c *Config) {
 		c.Network.Link = network.Link{Latency: constantly(ms), Bandwidth: bandwidth}
@@ -152,7 +152,7 @@ func TestABottleneckMakesMessagesQueue(t *testing.T) {
 	}
 }
 
-func TestMessagesKeepTheirOrderWhereLinksDo(t *testing.T) {
+func TestMessages_KeepOrderOnlyOnFIFOLinks(t *testing.T) {
 	for _, fifo := range []bool{true, false} {
 		jittery := func(c *Config) {
 			c.Network.Link = network.Link{Latency: between(0, 60*ms), FIFO: fifo,
@@ -195,8 +195,9 @@ func TestMessageSizes(t *testing.T) {
 	}
 }
 
-// TestClientsQueueToo checks that the bandwidth of a link also delays client requests.
-func TestClientsQueueToo(t *testing.T) {
+// TestBandwidth_DelaysClientRequests checks that the bandwidth of a link also delays client
+// requests.
+func TestBandwidth_DelaysClientRequests(t *testing.T) {
 	narrow := func(c *Config) {
 		c.Clients = 1
 		c.Network.Link = network.Link{Latency: constantly(ms)}

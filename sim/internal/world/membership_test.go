@@ -9,9 +9,9 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestAVoteIsTakenAndGivenBack checks that a demoted server becomes a learner and can be promoted
-// again. Of two conflicting changes, the later one wins.
-func TestAVoteIsTakenAndGivenBack(t *testing.T) {
+// TestMembership_DemotesAndPromotesServer checks that a demoted server becomes a learner and can be
+// promoted again. Of two conflicting changes, the later one wins.
+func TestMembership_DemotesAndPromotesServer(t *testing.T) {
 	demoted := func(at vtime.Duration) fault.Fault { return on(record.Demote, 2, at, 0) }
 	promoted := func(at vtime.Duration) fault.Fault { return on(record.Promote, 2, at, 0) }
 	all := raft.Membership{Voters: raft.Servers(5)}
@@ -39,9 +39,10 @@ func TestAVoteIsTakenAndGivenBack(t *testing.T) {
 	}
 }
 
-// TestAServerThatIsToLeaveDoesNotJoinAgain checks that a server whose removal was requested cannot
-// be promoted. It is shut down soon after its removal, so the cluster must not count on its vote.
-func TestAServerThatIsToLeaveDoesNotJoinAgain(t *testing.T) {
+// TestMembership_DoesNotPromoteServerBeingRemoved checks that a server whose removal was requested
+// cannot be promoted. It is shut down soon after its removal, so the cluster must not count on its
+// vote.
+func TestMembership_DoesNotPromoteServerBeingRemoved(t *testing.T) {
 	joins := fault.Fault{At: instant(100 * ms), Do: record.AddNode, Learns: true}
 	const joiner raft.ServerID = 6
 	promoted := on(record.Promote, joiner, 500*ms, 0)
@@ -67,9 +68,9 @@ func TestAServerThatIsToLeaveDoesNotJoinAgain(t *testing.T) {
 	}
 }
 
-// TestWhoHasNotHealedGetsNoVoteThatIsNeeded checks that the operator does not promote an unhealed
-// server if the healed servers would then lack a majority.
-func TestWhoHasNotHealedGetsNoVoteThatIsNeeded(t *testing.T) {
+// TestMembership_DoesNotPromoteUnhealedServerIfQuorumWouldNeedIt checks that the operator does not
+// promote an unhealed server if the healed servers would then lack a majority.
+func TestMembership_DoesNotPromoteUnhealedServerIfQuorumWouldNeedIt(t *testing.T) {
 	w := new(World)
 	runIn(t, w, defaultWorld(core(1, 2), lasting(vtime.Second), with(
 		on(record.Demote, 3, 100*ms, 0), on(record.Crash, 3, 900*ms, 0),

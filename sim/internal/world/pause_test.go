@@ -46,9 +46,9 @@ func TestAPausedServerDoesNothing(t *testing.T) {
 	}
 }
 
-// TestAResumedServerCatchesUp checks that a resumed server first handles its overdue election
-// timer, and then the messages that arrived during the pause, in order of arrival.
-func TestAResumedServerCatchesUp(t *testing.T) {
+// TestResume_HandlesOverdueTimerBeforeInbox checks that a resumed server first handles its overdue
+// election timer, and then the messages that arrived during the pause, in order of arrival.
+func TestResume_HandlesOverdueTimerBeforeInbox(t *testing.T) {
 	records, _ := run(t, pausedWorld(2), 1)
 	kept := records.of(record.Sent).between(pausedAt-ms, resumedAt-ms).where(func(r *record.Record) bool {
 		return r.Peer == 2
@@ -134,10 +134,10 @@ func resumedWith(t *testing.T, c *World, config *Config, seed uint64) trace {
 	return delivered
 }
 
-// TestNewsOfTheDiskComesBetweenTimersAndMessages checks that a disk sync can finish while its
+// TestResume_HandlesTimersThenSyncThenMessages checks that a disk sync can finish while its
 // server is paused. On resuming, the server handles overdue timers, then the finished sync, and
 // then messages.
-func TestNewsOfTheDiskComesBetweenTimersAndMessages(t *testing.T) {
+func TestResume_HandlesTimersThenSyncThenMessages(t *testing.T) {
 	const slow = 30 * ms
 	// n1 sends RequestVote at 30 ms, when its own vote is durable, and the message arrives at 31
 	// ms. n2's vote becomes durable at 61 ms, during the pause.

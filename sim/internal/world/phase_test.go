@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestOnlyThePhaseMovesItsEnd checks that no file assigns the deadline directly.
-func TestOnlyThePhaseMovesItsEnd(t *testing.T) {
+// TestPhase_EndIsNotAssignedDirectly checks that no file assigns the deadline directly.
+func TestPhase_EndIsNotAssignedDirectly(t *testing.T) {
 	names, err := filepath.Glob("*.go")
 	if err != nil || len(names) == 0 {
 		t.Fatalf("found %d files: %v", len(names), err)

@@ -17,9 +17,9 @@ func withPriorities(priorities ...int) func(*Config) {
 	}
 }
 
-// TestThePreferredServerLeads checks that the server with the highest priority soon becomes leader,
-// after at most three transfers, regardless of who wins the first election.
-func TestThePreferredServerLeads(t *testing.T) {
+// TestPriority_HighestBecomesLeader checks that the server with the highest priority soon becomes
+// leader, after at most three transfers, regardless of who wins the first election.
+func TestPriority_HighestBecomesLeader(t *testing.T) {
 	for seed := range uint64(20) {
 		records, _ := run(t, defaultWorld(withPriorities(0, 1, 1, 3, 2), lasting(3*vtime.Second)), seed)
 		leaders, asked := records.of(record.BecameLeader), records.of(record.TransferAsked)
@@ -30,9 +30,9 @@ func TestThePreferredServerLeads(t *testing.T) {
 	}
 }
 
-// TestWhoCannotTakeOverIsLeftAlone checks that a leadership transfer that always fails, because
+// TestPriority_FailedTransferBacksOff checks that a leadership transfer that always fails, because
 // TimeoutNow is dropped, is retried with a backoff.
-func TestWhoCannotTakeOverIsLeftAlone(t *testing.T) {
+func TestPriority_FailedTransferBacksOff(t *testing.T) {
 	config := defaultWorld(withPriorities(1, 1, 2), lasting(30*vtime.Second))
 	for nth := range uint64(1000) {
 		config.Network.Exceptions = append(config.Network.Exceptions, network.Exception{
@@ -46,8 +46,9 @@ func TestWhoCannotTakeOverIsLeftAlone(t *testing.T) {
 	}
 }
 
-// TestAWitnessStandsLast checks that a witness does not become leader while another server can.
-func TestAWitnessStandsLast(t *testing.T) {
+// TestWitness_IsNotElectedIfAnotherServerCanBe checks that a witness does not become leader while
+// another server can.
+func TestWitness_IsNotElectedIfAnotherServerCanBe(t *testing.T) {
 	for seed := range uint64(100) {
 		config := defaultWorld(withPriorities(1, 0, 0), lasting(5*vtime.Second),
 			with(on(record.Crash, 1, vtime.Second, 0)))
@@ -59,9 +60,9 @@ func TestAWitnessStandsLast(t *testing.T) {
 	}
 }
 
-// TestTheLeaderFollowsTheClients checks that the leadership moves to the region with the most
-// clients, unless a server has a higher configured priority.
-func TestTheLeaderFollowsTheClients(t *testing.T) {
+// TestFollowClients_MovesLeaderToRegionWithMostClients checks that the leadership moves to the
+// region with the most clients, unless a server has a higher configured priority.
+func TestFollowClients_MovesLeaderToRegionWithMostClients(t *testing.T) {
 	places := []network.Place{
 		{Server: 1, Region: "a"}, {Server: 2, Region: "b"}, {Server: 3, Region: "b"}, {Server: 4, Region: "c"},
 		{Client: 1, Region: "a"}, {Client: 2, Region: "b"}, {Client: 3, Region: "b"},
@@ -84,9 +85,9 @@ func TestTheLeaderFollowsTheClients(t *testing.T) {
 	}
 }
 
-// TestAFounderCanLearn checks that an initial learner starts no election and does not count toward
-// a majority: with n1 and n2 down, no leader is elected.
-func TestAFounderCanLearn(t *testing.T) {
+// TestInitialLearner_StartsNoElectionAndIsNotInQuorum checks that an initial learner starts no
+// election and does not count toward a majority: with n1 and n2 down, no leader is elected.
+func TestInitialLearner_StartsNoElectionAndIsNotInQuorum(t *testing.T) {
 	for seed := range uint64(20) {
 		config := defaultWorld(lasting(5*vtime.Second), with(on(record.Crash, 1, vtime.Second, 0),
 			on(record.Crash, 2, vtime.Second, 0)))
@@ -104,9 +105,9 @@ func TestAFounderCanLearn(t *testing.T) {
 	}
 }
 
-// TestAStalledStoreDoesNotTakeOver checks that leadership is not transferred to the preferred
-// server while its state machine is stalled, but is transferred soon afterward.
-func TestAStalledStoreDoesNotTakeOver(t *testing.T) {
+// TestPriority_TransferWaitsForStalledStateMachine checks that leadership is not transferred to the
+// preferred server while its state machine is stalled, but is transferred soon afterward.
+func TestPriority_TransferWaitsForStalledStateMachine(t *testing.T) {
 	config := defaultWorld(withPriorities(1, 2), lasting(3*vtime.Second),
 		with(on(record.StallStore, 2, 0, vtime.Second)))
 	records, _ := run(t, config, 1)

@@ -7,9 +7,9 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestAReinstalledServerStartsWithNothing checks that a reinstalled server starts with an empty log
-// and term 0, whether it was up or down. Detecting the consequences is left to the checkers.
-func TestAReinstalledServerStartsWithNothing(t *testing.T) {
+// TestReinstall_StartsWithEmptyLogAndTermZero checks that a reinstalled server starts with an empty
+// log and term 0, whether it was up or down. Detecting the consequences is left to the checkers.
+func TestReinstall_StartsWithEmptyLogAndTermZero(t *testing.T) {
 	for _, before := range []record.Verb{record.Reinstall, record.Crash, record.PowerLoss, record.LoseDisk} {
 		records, _ := run(t, defaultWorld(lasting(3*vtime.Second), with(on(before, 2, vtime.Second, 0),
 			on(record.Reinstall, 2, 2*vtime.Second, 0))), 1)

@@ -39,11 +39,11 @@ func (s trace) arrivals(t *testing.T) map[messageName]vtime.Time {
 	return at
 }
 
-// TestWhatAnOutageLosesComesWithItsNextTry checks that retransmission backs off exponentially. With
-// an initial delay r, a message lost at time s is retransmitted at the times s + r(2^k - 1). It
-// arrives one latency after the first retransmission that follows the outage. Messages sent after
-// the outage are not delayed.
-func TestWhatAnOutageLosesComesWithItsNextTry(t *testing.T) {
+// TestRetransmission_BacksOffExponentiallyDuringIsolation checks that retransmission backs off
+// exponentially. With an initial delay r, a message lost at time s is retransmitted at the times s
+// + r(2^k - 1). It arrives one latency after the first retransmission that follows the outage.
+// Messages sent after the outage are not delayed.
+func TestRetransmission_BacksOffExponentiallyDuringIsolation(t *testing.T) {
 	const from, to, end = 500 * ms, 2100 * ms, 8 * vtime.Second
 	records, _ := run(t, defaultWorld(retransmits, lasting(end), with(on(record.Isolate, 1, from, to-from))), 1)
 	arrived := records.arrivals(t)
@@ -75,9 +75,9 @@ func TestWhatAnOutageLosesComesWithItsNextTry(t *testing.T) {
 	}
 }
 
-// TestLossByChanceOnlyDelays checks that each retransmission is lost independently. At a loss rate
-// of 1/2, only one message in 2^16 is lost permanently.
-func TestLossByChanceOnlyDelays(t *testing.T) {
+// TestRetransmission_TurnsRandomLossIntoDelay checks that each retransmission is lost
+// independently. At a loss rate of 1/2, only one message in 2^16 is lost permanently.
+func TestRetransmission_TurnsRandomLossIntoDelay(t *testing.T) {
 	lossy := func(c *Config) { c.Network.Loss = random.One / 2 }
 	records, _ := run(t, defaultWorld(retransmits, lossy, lasting(60*vtime.Second)), 1)
 	arrived, tries, sent := records.arrivals(t), map[vtime.Duration]int{}, 0
@@ -97,9 +97,9 @@ func TestLossByChanceOnlyDelays(t *testing.T) {
 	}
 }
 
-// TestADroppedMessageStaysLost checks that a message dropped by a [network.Exception] is not
-// retransmitted.
-func TestADroppedMessageStaysLost(t *testing.T) {
+// TestRetransmission_SkipsMessageDroppedByException checks that a message dropped by a
+// [network.Exception] is not retransmitted.
+func TestRetransmission_SkipsMessageDroppedByException(t *testing.T) {
 	drop := func(c *Config) {
 		c.Network.Exceptions = []network.Exception{{
 			From: network.Party{Server: 1}, To: network.Party{Server: 2}, Nth: 3, Do: network.Drop,
@@ -112,9 +112,9 @@ func TestADroppedMessageStaysLost(t *testing.T) {
 	}
 }
 
-// TestACrashEndsConnections checks that a crash of the sender or the receiver cancels pending
-// retransmissions, and that messages sent after the restart arrive.
-func TestACrashEndsConnections(t *testing.T) {
+// TestRetransmission_IsCanceledByCrash checks that a crash of the sender or the receiver cancels
+// pending retransmissions, and that messages sent after the restart arrive.
+func TestRetransmission_IsCanceledByCrash(t *testing.T) {
 	const crash, restart, heals = 1000 * ms, 1100 * ms, 1500 * ms
 	for _, crashes := range []raft.ServerID{1, 2} {
 		cut := fault.Fault{Do: record.Cut, At: instant(500 * ms), For: heals - 500*ms, From: 1, To: 2, Both: true}

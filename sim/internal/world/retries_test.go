@@ -23,9 +23,9 @@ func (s trace) ofRequest(number, operation uint32) trace {
 	})
 }
 
-// TestRetriesGetAnAnswer checks that with retries every request eventually gets a response and is
-// executed exactly once, despite loss and duplication.
-func TestRetriesGetAnAnswer(t *testing.T) {
+// TestRetry_ExecutesOnceDespiteLossAndDuplication checks that with retries every request eventually
+// gets a response and is executed exactly once, despite loss and duplication.
+func TestRetry_ExecutesOnceDespiteLossAndDuplication(t *testing.T) {
 	for seed := range uint64(50) {
 		config := defaultWorld(retrying, func(c *Config) {
 			c.Network.Loss, c.Network.Duplicate = random.One/5, random.One/3
@@ -52,10 +52,10 @@ func TestRetriesGetAnAnswer(t *testing.T) {
 	}
 }
 
-// TestEachDeliveryIsProposedOrRefusedOnce checks that each time a request or its duplicate is
-// delivered, the server proposes or rejects it exactly once. The resulting record must identify the
-// delivery.
-func TestEachDeliveryIsProposedOrRefusedOnce(t *testing.T) {
+// TestRequest_IsProposedOrRejectedOncePerDelivery checks that each time a request or its duplicate
+// is delivered, the server proposes or rejects it exactly once. The resulting record must identify
+// the delivery.
+func TestRequest_IsProposedOrRejectedOncePerDelivery(t *testing.T) {
 	type delivery struct {
 		client, operation, copy uint32
 		attempt                 uint64
@@ -91,9 +91,9 @@ func TestEachDeliveryIsProposedOrRefusedOnce(t *testing.T) {
 	}
 }
 
-// TestClientsFollowTheHintInARefusal checks that a client retries at the server named in the leader
+// TestRetry_FollowsLeaderHint checks that a client retries at the server named in the leader
 // hint of a rejection.
-func TestClientsFollowTheHintInARefusal(t *testing.T) {
+func TestRetry_FollowsLeaderHint(t *testing.T) {
 	config := defaultWorld(retrying, func(c *Config) { c.Client.ThinkTime = constantly(50 * ms) })
 	hints := 0
 	for seed := range uint64(20) {
@@ -116,10 +116,10 @@ func TestClientsFollowTheHintInARefusal(t *testing.T) {
 	}
 }
 
-// TestAClientThatWasOnlyRefusedKnowsThatItFailed checks that a request ends as Rejected, not
+// TestRetry_EndsAsRejectedIfAllAttemptsAreRejected checks that a request ends as Rejected, not
 // Unknown, if all its attempts were rejected. The cluster has no leader, so every server rejects
 // it.
-func TestAClientThatWasOnlyRefusedKnowsThatItFailed(t *testing.T) {
+func TestRetry_EndsAsRejectedIfAllAttemptsAreRejected(t *testing.T) {
 	config := defaultWorld(retrying,
 		func(c *Config) {
 			c.Clients, c.Duration = 1, vtime.Second
@@ -144,9 +144,9 @@ func TestAClientThatWasOnlyRefusedKnowsThatItFailed(t *testing.T) {
 	}
 }
 
-// TestAScriptWaitsForItsClient checks that a scripted client sends one request at a time, and none
-// before it is due.
-func TestAScriptWaitsForItsClient(t *testing.T) {
+// TestScript_SendsOneRequestAtATimeWhenDue checks that a scripted client sends one request at a
+// time, and none before it is due.
+func TestScript_SendsOneRequestAtATimeWhenDue(t *testing.T) {
 	config := defaultWorld(func(c *Config) {
 		c.Clients = 2
 		c.Client.Script = []client.Scripted{

@@ -57,10 +57,10 @@ func wantSame(t rapid.TB, got, want trace) {
 	}
 }
 
-// TestARunStopsAfterEveryEvent stops a run after each event, and checks that the records so far are
-// a prefix of the full trace. Some stops fall within a burst of simultaneous events, such as
+// TestRunUntil_StopsAfterAnyEvent stops a run after each event, and checks that the records so far
+// are a prefix of the full trace. Some stops fall within a burst of simultaneous events, such as
 // follows the end of a pause or the crash of a paused server.
-func TestARunStopsAfterEveryEvent(t *testing.T) {
+func TestRunUntil_StopsAfterAnyEvent(t *testing.T) {
 	for _, config := range []*Config{
 		defaultWorld(), defaultWorld(withFaults), defaultWorld(withNemesis), defaultWorld(withNemesis, healing),
 	} {
@@ -81,7 +81,7 @@ func TestARunStopsAfterEveryEvent(t *testing.T) {
 	}
 }
 
-func TestARunStopsAfterEveryInstant(t *testing.T) {
+func TestRunUntil_StopsAfterAnyInstant(t *testing.T) {
 	for _, config := range []*Config{
 		defaultWorld(withFaults), defaultWorld(withNemesis), defaultWorld(withNemesis, healing),
 	} {
@@ -104,9 +104,9 @@ func TestARunStopsAfterEveryInstant(t *testing.T) {
 	}
 }
 
-// TestStopsLeaveNoTrace checks that a run that stops repeatedly, at arbitrary points, is the same
-// as one that never stops.
-func TestStopsLeaveNoTrace(t *testing.T) {
+// TestRunUntil_StopsDoNotChangeRun checks that a run that stops repeatedly, at arbitrary points, is
+// the same as one that never stops.
+func TestRunUntil_StopsDoNotChangeRun(t *testing.T) {
 	midways := 0
 	var used World
 	rapid.Check(t, func(t *rapid.T) {
@@ -144,9 +144,9 @@ func TestStopsLeaveNoTrace(t *testing.T) {
 	}
 }
 
-// TestAnEndBeforeTheStopIsReported checks that RunUntil returns the ending if the stop lies beyond
-// the end of the run.
-func TestAnEndBeforeTheStopIsReported(t *testing.T) {
+// TestRunUntil_ReturnsEndingIfRunEndsBeforeStop checks that RunUntil returns the ending if the stop
+// lies beyond the end of the run.
+func TestRunUntil_ReturnsEndingIfRunEndsBeforeStop(t *testing.T) {
 	for _, stop := range []Stop{
 		{}, afterEvent(1e9), afterInstant(vtime.Never), afterInstant(instant(vtime.Minute)),
 	} {
@@ -158,9 +158,9 @@ func TestAnEndBeforeTheStopIsReported(t *testing.T) {
 	}
 }
 
-// TestAStopBeforeTheEndOfTime checks that reaching the time limit counts as an event, and that
-// reaching the event limit does not.
-func TestAStopBeforeTheEndOfTime(t *testing.T) {
+// TestRunUntil_StopsAtTimeAndEventLimits checks that reaching the time limit counts as an event,
+// and that reaching the event limit does not.
+func TestRunUntil_StopsAtTimeAndEventLimits(t *testing.T) {
 	config := defaultWorld(lasting(vtime.Second))
 	whole, _ := run(t, config, 1)
 	end := lastRecord(whole)
@@ -184,9 +184,9 @@ func TestAStopBeforeTheEndOfTime(t *testing.T) {
 	wantEnding(t, ending, 0)
 }
 
-// TestTheFirstStop checks that a run never stops before its servers start, and that a stop at time
-// 0 follows all events at that time.
-func TestTheFirstStop(t *testing.T) {
+// TestRunUntil_StartsServersBeforeEarliestStop checks that a run never stops before its servers
+// start, and that a stop at time 0 follows all events at that time.
+func TestRunUntil_StartsServersBeforeEarliestStop(t *testing.T) {
 	records, _ := runUntil(new(World), defaultWorld(), 1, afterEvent(0))
 	if len(records) != 5 || len(records.of(record.Started)) != 5 {
 		t.Errorf("got %d records, want only the 5 server starts", len(records))
@@ -195,7 +195,7 @@ func TestTheFirstStop(t *testing.T) {
 	records.of(record.BecameCandidate).wantOne(t, "election at time 0")
 }
 
-func TestAPanicBeforeTheStop(t *testing.T) {
+func TestRunUntil_ReportsPanicBeforeStop(t *testing.T) {
 	var c World
 	var records trace
 	c.Reset(defaultWorld(), 1, func(r *record.Record) { records = append(records, *r) })
@@ -213,9 +213,9 @@ func TestAPanicBeforeTheStop(t *testing.T) {
 	c.Upcoming() // must work after a panic
 }
 
-// TestUpcomingIsWhatIsUnderWay checks that Upcoming lists exactly the messages in flight, in order.
-// Messages in the inbox of a paused server come first.
-func TestUpcomingIsWhatIsUnderWay(t *testing.T) {
+// TestUpcoming_ListsMessagesInFlightInOrder checks that Upcoming lists exactly the messages in
+// flight, in order. Messages in the inbox of a paused server come first.
+func TestUpcoming_ListsMessagesInFlightInOrder(t *testing.T) {
 	config := defaultWorld(with(on(record.Pause, 2, 20*ms, 60*ms)))
 	whole, _ := run(t, config, 5)
 	waited := 0

@@ -50,7 +50,7 @@ func TestLeaderGuess(t *testing.T) {
 	}
 }
 
-func TestChallengersTestBothLeaders(t *testing.T) {
+func TestChallengers_SendRequestsToOldAndNewLeader(t *testing.T) {
 	records, _ := run(t, challenged(), 1)
 	elected := records.of(record.BecameLeader)[1]
 	requests := map[uint32][]record.Record{}

@@ -9,9 +9,9 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestADiskMayHaveATailOfItsOwn checks that a server can override the common tail latency of syncs,
-// by measuring the first sync of each server.
-func TestADiskMayHaveATailOfItsOwn(t *testing.T) {
+// TestDisk_ServerOverridesTailLatency checks that a server can override the common tail latency of
+// syncs, by measuring the first sync of each server.
+func TestDisk_ServerOverridesTailLatency(t *testing.T) {
 	always := func(by vtime.Duration) random.LongTail {
 		return random.LongTail{Rate: random.One, By: constantly(by)}
 	}

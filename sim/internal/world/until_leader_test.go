@@ -16,9 +16,10 @@ func elections(s trace) trace {
 	return s.of(record.BecamePreCandidate, record.BecameCandidate, record.BecameLeader, record.BecameFollower)
 }
 
-// TestARunUntilThereIsALeaderMissesNoElection checks that UntilLeader does not end a run before its
-// last election. This includes elections caused by the end of a fault or by an instantaneous fault.
-func TestARunUntilThereIsALeaderMissesNoElection(t *testing.T) {
+// TestUntilLeader_DoesNotEndBeforeLastElection checks that UntilLeader does not end a run before
+// its last election. This includes elections caused by the end of a fault or by an instantaneous
+// fault.
+func TestUntilLeader_DoesNotEndBeforeLastElection(t *testing.T) {
 	const sec = vtime.Second
 	leader := func(do record.Verb, at, lasts vtime.Duration) fault.Fault {
 		return fault.Fault{Do: do, Node: fault.Target{Kind: fault.Leader}, At: instant(at), For: lasts}
@@ -70,9 +71,9 @@ func TestARunUntilThereIsALeaderMissesNoElection(t *testing.T) {
 	}
 }
 
-// TestARunUntilThereIsALeaderWaitsForOne checks that a run with UntilLeader lasts until its time
-// limit if no leader can commit or a fault is still pending.
-func TestARunUntilThereIsALeaderWaitsForOne(t *testing.T) {
+// TestUntilLeader_TimesOutWithoutQuorumOrWithPendingFault checks that a run with UntilLeader lasts
+// until its time limit if no leader can commit or a fault is still pending.
+func TestUntilLeader_TimesOutWithoutQuorumOrWithPendingFault(t *testing.T) {
 	const sec = vtime.Second
 	down := func(id raft.ServerID) fault.Fault { return on(record.Crash, id, sec, 0) }
 	never := down(1)
@@ -91,9 +92,9 @@ func TestARunUntilThereIsALeaderWaitsForOne(t *testing.T) {
 	}
 }
 
-// TestARunUntilThereIsALeaderServesItsClientsFirst checks that a run with UntilLeader first
+// TestUntilLeader_CompletesRequestsFirst checks that a run with UntilLeader first
 // completes all requests and then waits for a stable leader.
-func TestARunUntilThereIsALeaderServesItsClientsFirst(t *testing.T) {
+func TestUntilLeader_CompletesRequestsFirst(t *testing.T) {
 	usual := defaultWorld()
 	config := defaultWorld(func(c *Config) { c.UntilLeader = true })
 	for seed := range uint64(20) {

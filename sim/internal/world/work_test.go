@@ -74,9 +74,9 @@ func atOnce(n uint32, at vtime.Duration, do record.Action) func(*Config) {
 	}
 }
 
-// TestTheAnswersOfASlowServerTakeTheirTime checks that a slow server's step takes effect only when
-// the step ends. The k-th of several simultaneous requests therefore waits for k steps.
-func TestTheAnswersOfASlowServerTakeTheirTime(t *testing.T) {
+// TestSlowCPU_DelaysResponseByEachQueuedStep checks that a slow server's step takes effect only
+// when the step ends. The k-th of several simultaneous requests therefore waits for k steps.
+func TestSlowCPU_DelaysResponseByEachQueuedStep(t *testing.T) {
 	const step, link, asked = 5 * ms, 2 * ms, 100 * ms
 	slow := on(record.SlowCPU, 1, asked, 0)
 	slow.By = constantly(step)
@@ -90,10 +90,10 @@ func TestTheAnswersOfASlowServerTakeTheirTime(t *testing.T) {
 	}
 }
 
-// TestASlowServerIsAQueue checks that a server with a constant step time and Poisson arrivals
-// behaves as an M/D/1 queue. The mean waiting time is rho * S / (2 * (1 - rho)), where S is the
-// step time and rho is the utilization.
-func TestASlowServerIsAQueue(t *testing.T) {
+// TestSlowCPU_WaitMatchesMD1Queue checks that a server with a constant step time and Poisson
+// arrivals behaves as an M/D/1 queue. The mean waiting time is rho * S / (2 * (1 - rho)), where S
+// is the step time and rho is the utilization.
+func TestSlowCPU_WaitMatchesMD1Queue(t *testing.T) {
 	const step, link = 5 * ms, 2 * ms
 	slow := on(record.SlowCPU, 1, 0, 0)
 	slow.By = constantly(step)
@@ -120,9 +120,9 @@ func TestASlowServerIsAQueue(t *testing.T) {
 	}
 }
 
-// TestSyncsThatBlockFollowOnEachOther checks that with blocking syncs the leader's sync finishes
-// before the followers' syncs begin. With nonblocking syncs, all of them overlap.
-func TestSyncsThatBlockFollowOnEachOther(t *testing.T) {
+// TestBlockingSync_LeaderAndFollowersSyncInSequence checks that with blocking syncs the leader's
+// sync finishes before the followers' syncs begin. With nonblocking syncs, all of them overlap.
+func TestBlockingSync_LeaderAndFollowersSyncInSequence(t *testing.T) {
 	const sync, link, asked = 7 * ms, 2 * ms, 100 * ms
 	for _, test := range []struct {
 		blocks  bool
@@ -143,10 +143,10 @@ func TestSyncsThatBlockFollowOnEachOther(t *testing.T) {
 	}
 }
 
-// TestABlockedServerDoesNothingElse checks that a server does nothing while it is blocked on a
+// TestBlockingSync_DefersAllOtherWork checks that a server does nothing while it is blocked on a
 // sync. Afterward it finishes its step, learns of the sync, fires overdue timers, and handles
 // messages, in that order.
-func TestABlockedServerDoesNothingElse(t *testing.T) {
+func TestBlockingSync_DefersAllOtherWork(t *testing.T) {
 	const begins, ends = 200 * ms, 900 * ms
 	config := defaultWorld(fixedDelays, with(on(record.StallDisk, 1, begins, ends-begins)), func(c *Config) {
 		c.Server.SyncsBlock = true
@@ -169,9 +169,9 @@ func TestABlockedServerDoesNothingElse(t *testing.T) {
 	}
 }
 
-// TestWorkThatIsInterrupted checks that a crash during a sync or a step discards the work in
-// progress, and that a pause delays it.
-func TestWorkThatIsInterrupted(t *testing.T) {
+// TestWorkInProgress_IsDiscardedByCrashAndDelayedByPause checks that a crash during a sync or a
+// step discards the work in progress, and that a pause delays it.
+func TestWorkInProgress_IsDiscardedByCrashAndDelayedByPause(t *testing.T) {
 	const asked, link = 100 * ms, 2 * ms
 	slow := on(record.SlowCPU, 1, 50*ms, 0)
 	slow.By = constantly(8 * ms)
@@ -197,9 +197,9 @@ func TestWorkThatIsInterrupted(t *testing.T) {
 	}
 }
 
-// TestASlowLeaderChangesTheConfiguration checks that a membership change waits for a slow leader
+// TestSlowCPU_DelaysMembershipChange checks that a membership change waits for a slow leader
 // and takes a step time, like any other input.
-func TestASlowLeaderChangesTheConfiguration(t *testing.T) {
+func TestSlowCPU_DelaysMembershipChange(t *testing.T) {
 	slow := on(record.SlowCPU, 1, 0, 0)
 	slow.By = constantly(ms)
 	leaves := on(record.RemoveNode, 5, 200*ms, 0)
@@ -213,10 +213,10 @@ func TestASlowLeaderChangesTheConfiguration(t *testing.T) {
 	}
 }
 
-// TestNoStepTakesAnOldLeaseForValid checks that a leader serves a read at once while it holds a
-// lease. If the lease expires during the step or during a pause, the leader must contact its
-// followers first.
-func TestNoStepTakesAnOldLeaseForValid(t *testing.T) {
+// TestLeaseRead_ContactsFollowersIfLeaseExpiresDuringStep checks that a leader serves a read at
+// once while it holds a lease. If the lease expires during the step or during a pause, the leader
+// must contact its followers first.
+func TestLeaseRead_ContactsFollowersIfLeaseExpiresDuringStep(t *testing.T) {
 	const asked, link, step, lease = 100 * ms, 2 * ms, 5 * ms, 40 * ms
 	slow := func(takes vtime.Duration) fault.Fault {
 		f := on(record.SlowCPU, 1, 95*ms, 0)

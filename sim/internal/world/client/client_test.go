@@ -93,7 +93,7 @@ func TestActionsFollowTheirWeights(t *testing.T) {
 	}
 }
 
-func TestKeysAreTheConfigsAllEquallyLikely(t *testing.T) {
+func TestKeys_AreSampledUniformlyFromConfig(t *testing.T) {
 	counts := map[string]int{}
 	for _, r := range allRequests(newClient(1, config(3000, evenMix), 1)) {
 		counts[r.Operation.Key]++
@@ -108,9 +108,9 @@ func TestKeysAreTheConfigsAllEquallyLikely(t *testing.T) {
 	}
 }
 
-// TestActionAndKeyAreDrawnApart checks that the action and the key of a request are sampled
-// independently.
-func TestActionAndKeyAreDrawnApart(t *testing.T) {
+// TestRequest_ActionAndKeyAreIndependent checks that the action and the key of a request are
+// sampled independently.
+func TestRequest_ActionAndKeyAreIndependent(t *testing.T) {
 	counts := map[string]int{}
 	for _, r := range allRequests(newClient(1, config(9000, evenMix), 1)) {
 		counts[fmt.Sprint(r.Operation.Action, r.Operation.Key)]++
@@ -142,7 +142,7 @@ func TestNoTwoPutsWriteTheSameValue(t *testing.T) {
 	}
 }
 
-func TestARequestSaysTheSameToStoreAndHistory(t *testing.T) {
+func TestRequest_CommandMatchesHistoryOperation(t *testing.T) {
 	ops := map[record.Action]kv.Op{
 		record.Put: kv.Put, record.Get: kv.Get, record.Delete: kv.Delete,
 	}
@@ -246,9 +246,9 @@ func wantState(t *testing.T, when string, c *testClient, left, open uint32) {
 	}
 }
 
-// TestAClientKeepsToAServerThatAnswers checks that a client keeps using a server that responds, and
-// drops it after a rejection or a timeout.
-func TestAClientKeepsToAServerThatAnswers(t *testing.T) {
+// TestClient_KeepsServerUntilRejectionOrTimeout checks that a client keeps using a server that
+// responds, and drops it after a rejection or a timeout.
+func TestClient_KeepsServerUntilRejectionOrTimeout(t *testing.T) {
 	for outcome, want := range map[record.Outcome]raft.ServerID{
 		record.OK: 4, record.KeyExists: 4, record.KeyMissing: 4,
 		record.Rejected: raft.None, record.Unknown: raft.None,

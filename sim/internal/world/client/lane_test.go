@@ -65,9 +65,9 @@ func TestRequestsAreNumberedInTheirSession(t *testing.T) {
 	wantIn(6, 20, 1)
 }
 
-// TestOpeningsShiftNoDraw checks that a client generates the same requests no matter how often it
-// has to open a session.
-func TestOpeningsShiftNoDraw(t *testing.T) {
+// TestSession_ReopeningDoesNotChangeRequests checks that a client generates the same requests no
+// matter how often it has to open a session.
+func TestSession_ReopeningDoesNotChangeRequests(t *testing.T) {
 	plain := allRequests(newClient(1, config(20, evenMix), 5))
 	persistent := config(20, evenMix)
 	persistent.Retry = vtime.Second
@@ -88,7 +88,7 @@ func TestOpeningsShiftNoDraw(t *testing.T) {
 	}
 }
 
-func TestWhatAClientConcludes(t *testing.T) {
+func TestLane_FinalOutcomeAfterRetriesAndDuplicates(t *testing.T) {
 	type event func(*testClient) record.Outcome
 	hear := func(o record.Outcome) event { return func(c *testClient) record.Outcome { return c.receive(o) } }
 	again := func(c *testClient) record.Outcome { c.Retry(); return 0 }
@@ -133,9 +133,9 @@ func TestWhatAClientConcludes(t *testing.T) {
 	}
 }
 
-// TestWhichOutcomesMatterToALane checks that a lane ignores a late rejection of an earlier attempt,
-// but accepts a result for any attempt.
-func TestWhichOutcomesMatterToALane(t *testing.T) {
+// TestLane_IgnoresRejectionOfEarlierAttempt checks that a lane ignores a late rejection of an
+// earlier attempt, but accepts a result for any attempt.
+func TestLane_IgnoresRejectionOfEarlierAttempt(t *testing.T) {
 	c := withSession(t, retryConfig(2))
 	number := c.Begin().Operation.Number
 	wantHeeds := func(when string, attempt uint32, heeds ...record.Outcome) {
@@ -171,7 +171,7 @@ func TestWhichOutcomesMatterToALane(t *testing.T) {
 	}
 }
 
-func TestWhichServerAClientAsks(t *testing.T) {
+func TestChooseServer_FollowsHintOrTriesAnotherServer(t *testing.T) {
 	c := retryConfig(100)
 	c.Route = client.Discover
 	l := newClient(1, c, 1)
@@ -218,9 +218,9 @@ func TestWhichServerAClientAsks(t *testing.T) {
 	}
 }
 
-// TestReadsGoAnywhere checks that reads go to random servers, while writes stay with the server
-// that accepted the last write.
-func TestReadsGoAnywhere(t *testing.T) {
+// TestReadsAnywhere_SendsOnlyReadsToRandomServers checks that reads go to random servers, while
+// writes stay with the server that accepted the last write.
+func TestReadsAnywhere_SendsOnlyReadsToRandomServers(t *testing.T) {
 	c := config(200, client.Mix{Put: 1, Get: 1})
 	c.ReadsAnywhere = true
 	l := newClient(1, c, 1)
@@ -240,7 +240,7 @@ func TestReadsGoAnywhere(t *testing.T) {
 	}
 }
 
-func TestAClientThatIsToldTheLeaderDoesNotChoose(t *testing.T) {
+func TestChooseServer_DoesNothingWithKnownLeaderRoute(t *testing.T) {
 	l := newClient(1, retryConfig(2), 1)
 	l.ChooseServer(l.Lane, raft.Servers(5))
 	if l.Server != raft.None {
@@ -299,9 +299,9 @@ func TestAScriptIsFollowed(t *testing.T) {
 	}
 }
 
-// TestAScriptChoosesTheServerOnlyForItsRequests checks that the server that a script names for a
+// TestScript_ViaAppliesOnlyToFirstAttempt checks that the server that a script names for a
 // request is used only for the first attempt. It must not be used to open the session or to retry.
-func TestAScriptChoosesTheServerOnlyForItsRequests(t *testing.T) {
+func TestScript_ViaAppliesOnlyToFirstAttempt(t *testing.T) {
 	c := retryConfig(0)
 	c.Script = []client.Scripted{{Client: 1, Action: record.Get, Key: "y", Via: 4}}
 	l := newClient(1, c, 1)
@@ -324,7 +324,7 @@ func TestAScriptChoosesTheServerOnlyForItsRequests(t *testing.T) {
 	}
 }
 
-func TestRequestsThatComeByThemselves(t *testing.T) {
+func TestOpenLoop_ArrivalsFollowGapDistribution(t *testing.T) {
 	c := config(500, evenMix)
 	c.Arrivals = client.Arrivals{Rate: 1, Gap: random.UniformBetween(100, 200)}
 	var l client.Client
@@ -356,7 +356,7 @@ func TestRequestsThatComeByThemselves(t *testing.T) {
 	}
 }
 
-func TestKeysByNumberAndValuesBySize(t *testing.T) {
+func TestRequest_FollowsKeyCountSkewAndValueSize(t *testing.T) {
 	c := config(3000, client.Mix{Put: 1})
 	c.Keys, c.KeyCount, c.Skew = nil, 50, random.ZipfOf(50, 1000)
 	c.ValueSize = random.UniformBetween(1, 12)

@@ -6,10 +6,10 @@ import (
 	"raftkv/raft"
 )
 
-// TestADiskIsPutBack checks that restoring a backup restores the state that was durable when the
-// backup was made. WriteOffline must then be able to write to the disk without reusing a write
-// number.
-func TestADiskIsPutBack(t *testing.T) {
+// TestRestore_RecoversDurableStateOfBackup checks that restoring a backup restores the state that
+// was durable when the backup was made. WriteOffline must then be able to write to the disk without
+// reusing a write number.
+func TestRestore_RecoversDurableStateOfBackup(t *testing.T) {
 	d := newDisk(losing)
 	d.Write(entries(1, 1, 1, 2))
 	sync(d)

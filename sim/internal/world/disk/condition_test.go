@@ -11,9 +11,9 @@ import (
 func stall(d *disk.Disk)       { d.SetCondition(disk.Condition{Stalled: true}) }
 func clearFaults(d *disk.Disk) { d.SetCondition(disk.Condition{}) }
 
-// TestASlowDiskTakesLonger checks that each sync that begins on a slow disk takes its normal time
-// plus a random delay.
-func TestASlowDiskTakesLonger(t *testing.T) {
+// TestSlowDisk_AddsIndependentDelayToSync checks that each sync that begins on a slow disk takes
+// its normal time plus a random delay.
+func TestSlowDisk_AddsIndependentDelayToSync(t *testing.T) {
 	plain, slow := newDisk(losing), newDisk(losing)
 	var seen [10]int
 	alike := 0
@@ -82,9 +82,9 @@ func TestAStalledDiskCompletesNothing(t *testing.T) {
 	}
 }
 
-// TestAStallEndsBeforeItsSync checks that a sync that is not yet due when a stall ends completes at
-// its normal time.
-func TestAStallEndsBeforeItsSync(t *testing.T) {
+// TestStall_DoesNotCompleteSyncThatIsNotDue checks that a sync that is not yet due when a stall
+// ends completes at its normal time.
+func TestStall_DoesNotCompleteSyncThatIsNotDue(t *testing.T) {
 	d := newDisk(losing)
 	d.Write(entries(1, 1))
 	number := begin(d)
@@ -95,9 +95,9 @@ func TestAStallEndsBeforeItsSync(t *testing.T) {
 	wantTerms(t, d, 1)
 }
 
-// TestAStallOutlivesACrash checks that a crash cancels the current sync but does not end a stall,
-// so a sync after the restart still waits for the stall to end.
-func TestAStallOutlivesACrash(t *testing.T) {
+// TestStall_ContinuesAfterCrash checks that a crash cancels the current sync but does not end a
+// stall, so a sync after the restart still waits for the stall to end.
+func TestStall_ContinuesAfterCrash(t *testing.T) {
 	for _, config := range []disk.Config{losing, keeping} {
 		d := newDisk(config)
 		d.Write(entries(1, 1))
@@ -124,7 +124,7 @@ func TestAStallOutlivesACrash(t *testing.T) {
 	}
 }
 
-func TestConditionsEndWithTheRun(t *testing.T) {
+func TestReset_ClearsCondition(t *testing.T) {
 	d := newDisk(losing)
 	d.SetCondition(disk.Condition{Stalled: true, Slow: random.Constantly(1000)})
 	d.Write(entries(1, 1))

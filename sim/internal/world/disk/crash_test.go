@@ -41,7 +41,7 @@ var crashes = []struct {
 	}, []raft.Term{1, 1, 1}, []raft.Term{1, 2}},
 }
 
-func TestACrashLosesExactlyTheUnsynced(t *testing.T) {
+func TestCrash_LosesExactlyUnsyncedWrites(t *testing.T) {
 	for _, test := range crashes {
 		t.Run(test.name, func(t *testing.T) {
 			d := newDisk(losing)
@@ -101,7 +101,7 @@ func TestASyncFromBeforeACrashHasNoEffect(t *testing.T) {
 	wantTerms(t, d, 2)
 }
 
-func TestNumbersAreNeverUsedAgain(t *testing.T) {
+func TestCrash_DoesNotReuseSequenceNumbers(t *testing.T) {
 	for _, config := range []disk.Config{losing, keeping} {
 		d := newDisk(config)
 		d.Write(entries(1, 1))
@@ -120,7 +120,7 @@ func TestNumbersAreNeverUsedAgain(t *testing.T) {
 	}
 }
 
-func TestACrashLeavesTheDiskReady(t *testing.T) {
+func TestCrash_LeavesNoPendingSync(t *testing.T) {
 	d := newDisk(losing)
 	d.Write(entries(1, 1))
 	d.Sync()
@@ -138,9 +138,9 @@ func TestACrashLeavesTheDiskReady(t *testing.T) {
 	}
 }
 
-// TestACrashKeepsWhatASnapshotThatWaitsReplaces checks that when a snapshot replaces the log, the
+// TestCrash_KeepsLogUntilSnapshotIsDurable checks that when a snapshot replaces the log, the
 // disk keeps the old log until the snapshot is durable.
-func TestACrashKeepsWhatASnapshotThatWaitsReplaces(t *testing.T) {
+func TestCrash_KeepsLogUntilSnapshotIsDurable(t *testing.T) {
 	for before := range 150 { // the disk searches for obsolete writes only occasionally
 		d := newDisk(disk.Config{LoseUnsynced: true})
 		for i := range before {

@@ -150,10 +150,10 @@ func TestADamagedDiskLosesNothingSilently(t *testing.T) {
 	}
 }
 
-// TestDamagedWritesThatWereNotNeededStayUnneeded checks that once a recovery has skipped a damaged
+// TestRecover_SkipsObsoleteDamagedWriteAgain checks that once a recovery has skipped a damaged
 // write as obsolete, the next recovery skips it too. This must hold even if the newer write that
 // superseded the damaged one is lost between the two recoveries.
-func TestDamagedWritesThatWereNotNeededStayUnneeded(t *testing.T) {
+func TestRecover_SkipsObsoleteDamagedWriteAgain(t *testing.T) {
 	const runs = 50
 	repaired := 0
 	for seed := range uint64(runs) {

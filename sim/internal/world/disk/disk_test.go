@@ -129,7 +129,7 @@ func TestWritesDuringASyncWaitForTheNext(t *testing.T) {
 	}
 }
 
-func TestSyncOfNothingOrTwoAtATimePanics(t *testing.T) {
+func TestSync_PanicsWithoutWritesOrDuringAnotherSync(t *testing.T) {
 	d := newDisk(losing)
 	mustPanic(t, "a sync without writes", func() { d.Sync() })
 	d.Write(hardState(1, 1))
@@ -155,7 +155,7 @@ func TestASyncCompletesOnce(t *testing.T) {
 	wantTerms(t, d, 1, 1)
 }
 
-func TestTheSyncUnderWay(t *testing.T) {
+func TestSyncing_ReturnsSyncInProgress(t *testing.T) {
 	d := newDisk(losing)
 	want := func(number uint64) {
 		t.Helper()
@@ -175,7 +175,7 @@ func TestTheSyncUnderWay(t *testing.T) {
 	want(0)
 }
 
-func TestAPartOfTheStateKeepsTheOther(t *testing.T) {
+func TestWrite_UpdatesHardStateAndEntriesIndependently(t *testing.T) {
 	d := newDisk(losing)
 	d.Write(hardState(3, 2))
 	d.Write(entries(1, 1, 3))
@@ -206,7 +206,7 @@ func TestHardStateAndEntriesOfAWriteAreAtomic(t *testing.T) {
 	wantHardState(t, d, 5, 2)
 }
 
-func TestEntriesReplaceWhatFollowed(t *testing.T) {
+func TestWrite_TruncatesLogAtSaveFrom(t *testing.T) {
 	d := newDisk(losing)
 	d.Write(entries(1, 1, 1, 1, 1))
 	sync(d)
@@ -243,9 +243,9 @@ func TestPersistenceNamesTheLastDurableEntry(t *testing.T) {
 	}
 }
 
-// TestTheDiskCopies checks that overwriting an output after Write changes neither pending nor
+// TestWrite_CopiesOutput checks that overwriting an output after Write changes neither pending nor
 // durable writes.
-func TestTheDiskCopies(t *testing.T) {
+func TestWrite_CopiesOutput(t *testing.T) {
 	d := newDisk(losing)
 	out := entries(1, 1, 1)
 	d.Write(out)
@@ -290,9 +290,9 @@ func TestSyncTimesFollowTheirDistribution(t *testing.T) {
 	}
 }
 
-// TestSyncsDrawByTheirNumber checks that the duration of the n'th sync depends neither on the
-// number of writes that it covers nor on crashes.
-func TestSyncsDrawByTheirNumber(t *testing.T) {
+// TestSync_DurationIsIndependentOfWritesAndCrashes checks that the duration of the n'th sync
+// depends neither on the number of writes that it covers nor on crashes.
+func TestSync_DurationIsIndependentOfWritesAndCrashes(t *testing.T) {
 	plain, other := newDisk(losing), newDisk(losing)
 	for n := uint64(1); n <= 50; n++ {
 		plain.Write(hardState(1, 1))
@@ -366,7 +366,7 @@ func exercise(d *disk.Disk) (seen []observation) {
 	return append(seen, observe(d, 0))
 }
 
-func TestASteadyDiskDoesNotAllocate(t *testing.T) {
+func TestDisk_DoesNotAllocateInSteadyState(t *testing.T) {
 	d := newDisk(losing)
 	save, rewrite := hardState(1, 1), entries(1, 1, 2, 3)
 	if n := testing.AllocsPerRun(200, func() {

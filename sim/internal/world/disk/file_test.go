@@ -32,7 +32,7 @@ func TestASerialDiskCompletesOneWritePerSync(t *testing.T) {
 	}
 }
 
-func TestASnapshotFileOvertakesTheLog(t *testing.T) {
+func TestSnapshotFile_CanBeDurableBeforeLog(t *testing.T) {
 	d := newDisk(losing)
 	d.Write(entries(1, 1, 1, 1))
 	sync(d)

@@ -18,7 +18,7 @@ func wantReported(t *testing.T, d *disk.Disk, want raft.Persistence) {
 	}
 }
 
-func TestALyingDiskSaysMoreThanItHolds(t *testing.T) {
+func TestLieSync_ReportsUnsyncedWritesAsDurable(t *testing.T) {
 	d := newDisk(lying)
 	d.Write(hardState(3, 2))
 	d.Write(entries(1, 1, 3))
@@ -49,9 +49,9 @@ func TestALyingDiskSaysMoreThanItHolds(t *testing.T) {
 	}
 }
 
-// TestLiesHaveNoEffectWhereACrashLosesNothing checks that a sync that falsely reports success
+// TestLieSync_LosesNothingWithoutLoseUnsynced checks that a sync that falsely reports success
 // causes no data loss unless LoseUnsynced is set.
-func TestLiesHaveNoEffectWhereACrashLosesNothing(t *testing.T) {
+func TestLieSync_LosesNothingWithoutLoseUnsynced(t *testing.T) {
 	config := lying
 	config.LoseUnsynced = false
 	d := newDisk(config)
@@ -83,9 +83,9 @@ func lies(seed uint64, count int) (list []bool) {
 	return list
 }
 
-// TestAnHonestSyncMakesLiesTrue checks that a working sync also makes earlier writes durable if
-// their own syncs falsely reported success.
-func TestAnHonestSyncMakesLiesTrue(t *testing.T) {
+// TestLieSync_NextWorkingSyncMakesEarlierWritesDurable checks that a working sync also makes
+// earlier writes durable if their own syncs falsely reported success.
+func TestLieSync_NextWorkingSyncMakesEarlierWritesDurable(t *testing.T) {
 	config := losing
 	config.LieSync = random.One / 4
 	pattern := lies(1, 60)
@@ -112,9 +112,9 @@ func TestAnHonestSyncMakesLiesTrue(t *testing.T) {
 	}
 }
 
-// TestSyncsLieAtTheirRate checks that a quarter of the syncs falsely report success, within five
-// standard deviations. The seed must determine which ones.
-func TestSyncsLieAtTheirRate(t *testing.T) {
+// TestLieSync_OccursAtConfiguredRate checks that a quarter of the syncs falsely report success,
+// within five standard deviations. The seed must determine which ones.
+func TestLieSync_OccursAtConfiguredRate(t *testing.T) {
 	const count = 400
 	lists := [2][]bool{lies(1, count), lies(2, count)}
 	both := 0
@@ -139,7 +139,7 @@ func TestSyncsLieAtTheirRate(t *testing.T) {
 	}
 }
 
-func TestALieTakesNoLessTime(t *testing.T) {
+func TestLieSync_DoesNotChangeSyncDuration(t *testing.T) {
 	config := losing
 	config.LieSync = random.One
 	honest, liar := newDisk(losing), newDisk(config)
@@ -156,7 +156,7 @@ func TestALieTakesNoLessTime(t *testing.T) {
 	}
 }
 
-func TestASteadyLiarDoesNotAllocate(t *testing.T) {
+func TestLieSync_DoesNotAllocateInSteadyState(t *testing.T) {
 	config := losing
 	config.LieSync = random.One / 2
 	d := newDisk(config)

@@ -7,9 +7,10 @@ import (
 	"raftkv/sim/internal/world/disk"
 )
 
-// TestLostSlotsAreNoted loses a write that does not change the last entry. It checks that recovery
-// reports data loss for a log of independent slots, but not for an ordinary log.
-func TestLostSlotsAreNoted(t *testing.T) {
+// TestRecover_ReportsLostWriteToEarlierSlot loses a write that does not change the last entry. It
+// checks that recovery reports data loss for a log of independent slots, but not for an ordinary
+// log.
+func TestRecover_ReportsLostWriteToEarlierSlot(t *testing.T) {
 	for _, slotwise := range []bool{false, true} {
 		d := newDisk(losing)
 		if slotwise {

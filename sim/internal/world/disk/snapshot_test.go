@@ -32,9 +32,9 @@ func wantLog(t *testing.T, d *disk.Disk, snapshot raft.Snapshot, base raft.LogSt
 	}
 }
 
-// TestAnOwnSnapshotLeavesTheLog checks that the entries covered by the server's own snapshot stay
-// in the log until the node compacts it, even across a crash.
-func TestAnOwnSnapshotLeavesTheLog(t *testing.T) {
+// TestWriteSnapshot_KeepsEntriesUntilCompaction checks that the entries covered by the server's own
+// snapshot stay in the log until the node compacts it, even across a crash.
+func TestWriteSnapshot_KeepsEntriesUntilCompaction(t *testing.T) {
 	d := newDisk(losing)
 	d.Write(entries(1, 1, 1, 2, 2))
 	s := snapshotThrough(3, 2)
@@ -85,9 +85,9 @@ func TestALeadersSnapshotReplacesTheLog(t *testing.T) {
 	}
 }
 
-// TestACrashFindsASnapshotWithItsLog checks that a crash leaves either the old or the new snapshot,
-// each with its matching log.
-func TestACrashFindsASnapshotWithItsLog(t *testing.T) {
+// TestCrash_KeepsSnapshotAndLogConsistent checks that a crash leaves either the old or the new
+// snapshot, each with its matching log.
+func TestCrash_KeepsSnapshotAndLogConsistent(t *testing.T) {
 	for _, config := range []disk.Config{losing, keeping} {
 		d := newDisk(config)
 		d.Write(entries(1, 1, 1, 1))
@@ -104,9 +104,10 @@ func TestACrashFindsASnapshotWithItsLog(t *testing.T) {
 	}
 }
 
-// TestALogIsReplacedDuringALie replaces the log while syncs falsely report success. It checks that
-// the reported state changes at once, but the durable state changes only at the next working sync.
-func TestALogIsReplacedDuringALie(t *testing.T) {
+// TestLieSync_ReplacedLogIsDurableAfterNextWorkingSync replaces the log while syncs falsely report
+// success. It checks that the reported state changes at once, but the durable state changes only at
+// the next working sync.
+func TestLieSync_ReplacedLogIsDurableAfterNextWorkingSync(t *testing.T) {
 	config := losing
 	d := new(disk.Disk)
 	d.Reset(&config, stream(1))
@@ -130,8 +131,9 @@ func TestALogIsReplacedDuringALie(t *testing.T) {
 	wantLog(t, d, snapshotThrough(9, 3), raft.LogState{Index: 9, Term: 3}, 3, 3)
 }
 
-// TestASteadyDiskOfSnapshotsDoesNotGrow checks that the disk reuses the memory of dropped writes.
-func TestASteadyDiskOfSnapshotsDoesNotGrow(t *testing.T) {
+// TestCompaction_ReusesMemoryOfDroppedWrites checks that the disk reuses the memory of dropped
+// writes.
+func TestCompaction_ReusesMemoryOfDroppedWrites(t *testing.T) {
 	for _, lie := range []random.Ratio{0, random.One / 2} {
 		config := losing
 		config.LieSync = lie

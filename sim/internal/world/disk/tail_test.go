@@ -22,9 +22,10 @@ func syncDurations(config disk.Config, condition disk.Condition, count int) []vt
 	return list
 }
 
-// TestSomeSyncsAreSlow checks that Tail.Rate is the fraction of slow syncs. The mean of their extra
-// latency must match the configured distribution, and other syncs must be unaffected.
-func TestSomeSyncsAreSlow(t *testing.T) {
+// TestTailLatency_FollowsRateAndDistribution checks that Tail.Rate is the fraction of slow syncs.
+// The mean of their extra latency must match the configured distribution, and other syncs must be
+// unaffected.
+func TestTailLatency_FollowsRateAndDistribution(t *testing.T) {
 	const syncs, rate = 200_000, 0.05
 	config := losing
 	usual := syncDurations(config, disk.Condition{}, syncs)
@@ -49,9 +50,9 @@ func TestSomeSyncsAreSlow(t *testing.T) {
 	}
 }
 
-// TestTheTailEndsWhenTheDiskHeals checks that a healed disk has no tail latency but is still slowed
-// by a fault.
-func TestTheTailEndsWhenTheDiskHeals(t *testing.T) {
+// TestTailLatency_EndsWhenDiskHeals checks that a healed disk has no tail latency but is still
+// slowed by a fault.
+func TestTailLatency_EndsWhenDiskHeals(t *testing.T) {
 	config := disk.Config{
 		Fsync: random.Constantly(1),
 		Tail:  random.LongTail{Rate: random.One, By: random.Constantly(10)},

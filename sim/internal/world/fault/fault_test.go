@@ -36,7 +36,7 @@ var heal = fault.Fault{Do: record.Heal}
 
 func set(ids ...raft.ServerID) raft.ServerSet { return raft.SetOf(ids...) }
 
-func TestFaultsInWords(t *testing.T) {
+func TestFault_String(t *testing.T) {
 	for _, test := range []struct {
 		fault fault.Fault
 		want  string
@@ -80,7 +80,7 @@ func TestFaultsInWords(t *testing.T) {
 	}
 }
 
-func TestVerbsHaveNamesAndCounterparts(t *testing.T) {
+func TestVerb_StringAndLasts(t *testing.T) {
 	var names, lasting []string
 	for _, verb := range record.Verbs()[:record.RevertDisk] { // the table's golden file covers later verbs
 		names = append(names, verb.String())
@@ -131,7 +131,7 @@ func allTargets(f *fault.Fault, view *fault.View) (found raft.ServerSet) {
 	return found
 }
 
-func TestTargetsAreServersThatTheFaultCanStrike(t *testing.T) {
+func TestResolve_ReturnsOnlyEligibleServers(t *testing.T) {
 	for _, test := range []struct {
 		fault fault.Fault
 		want  raft.ServerSet
@@ -171,7 +171,7 @@ func TestTargetsAreServersThatTheFaultCanStrike(t *testing.T) {
 	}
 }
 
-func TestThereMayBeNoTarget(t *testing.T) {
+func TestResolve_ReturnsNoTargetIfNoServerIsEligible(t *testing.T) {
 	allUp := fault.View{Members: raft.Servers(3)}
 	allDown := fault.View{Members: raft.Servers(3), Down: raft.Servers(3)}
 	for _, test := range []struct {
@@ -220,9 +220,9 @@ func TestRandomTargetsAreEquallyLikely(t *testing.T) {
 	}
 }
 
-// TestNamesForThoseThatReplace checks that no more servers are replaced than there are unused IDs.
-// The last ID is n63.
-func TestNamesForThoseThatReplace(t *testing.T) {
+// TestResolve_LimitsReplacementsToUnusedIDs checks that no more servers are replaced than there are
+// unused IDs. The last ID is n63.
+func TestResolve_LimitsReplacementsToUnusedIDs(t *testing.T) {
 	f := fault.Fault{Do: record.ReplaceNode, Node: fault.On(2, 4, 5)}
 	for joiner, want := range map[raft.ServerID]raft.ServerSet{
 		61: set(2, 4, 5), 62: set(2, 4), 63: set(2), raft.None: 0,

@@ -60,7 +60,7 @@ func forEachDraw(plan *fault.Plan, seed uint64, times int, s *fault.Situation, e
 	}
 }
 
-func TestKindsAreWhatLastsOrIsDoneAtOnceAndPatterns(t *testing.T) {
+func TestKinds_ListsVerbsAndPatterns(t *testing.T) {
 	const want = "[crash pause partition isolate cut slow_link clog loss duplicate slow_disk stall_disk " +
 		"slow_cpu clock_drift clock_jump transfer_leader add_node remove_node replace_node promote " +
 		"disk_full io_error lose_disk rot lose_write misdirect demote stall_store bridge swizzle " +
@@ -96,10 +96,10 @@ func drawView(t *rapid.T, servers int) fault.View {
 	return v
 }
 
-// TestANemesisLeavesAMajority checks that crashes and pauses leave a majority running in any
-// cluster state, unless Plan.Majority is set. With Plan.Majority, all servers must sometimes go
-// down.
-func TestANemesisLeavesAMajority(t *testing.T) {
+// TestNemesis_LeavesMajorityRunningByDefault checks that crashes and pauses leave a majority
+// running in any cluster state, unless Plan.Majority is set. With Plan.Majority, all servers must
+// sometimes go down.
+func TestNemesis_LeavesMajorityRunningByDefault(t *testing.T) {
 	most, spared := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		plan := uniformPlan()
@@ -160,9 +160,9 @@ func TestKindsFollowTheirWeights(t *testing.T) {
 	}
 }
 
-// TestASwarmSwitchesKindsOff checks that Plan.Swarm disables each kind of fault for half of all
-// seeds. It must never disable all kinds, or enable a kind that the plan omits.
-func TestASwarmSwitchesKindsOff(t *testing.T) {
+// TestSwarm_DisablesEachKindForHalfOfSeeds checks that Plan.Swarm disables each kind of fault for
+// half of all seeds. It must never disable all kinds, or enable a kind that the plan omits.
+func TestSwarm_DisablesEachKindForHalfOfSeeds(t *testing.T) {
 	const seeds, times = 400, 300
 	plan := uniformPlan()
 	plan.Swarm = true
@@ -209,9 +209,10 @@ func TestASwarmSwitchesKindsOff(t *testing.T) {
 	}
 }
 
-// TestWhenANemesisDraws checks that a nemesis generates faults only between its start and stop
-// times, and at most once per instant. Without a plan, it must generate none.
-func TestWhenANemesisDraws(t *testing.T) {
+// TestNemesis_GeneratesFaultsOnlyBetweenStartAndStop checks that a nemesis generates faults only
+// between its start and stop times, and at most once per instant. Without a plan, it must generate
+// none.
+func TestNemesis_GeneratesFaultsOnlyBetweenStartAndStop(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		plan := uniformPlan()
 		plan.Start = vtime.Time(rapid.Int64Range(0, 3*second).Draw(t, "start"))
@@ -249,9 +250,9 @@ func TestWhenANemesisDraws(t *testing.T) {
 	}
 }
 
-// TestANemesisRepeats checks that the same seed generates the same faults, even in a reused
-// nemesis, and that different seeds generate different faults.
-func TestANemesisRepeats(t *testing.T) {
+// TestNemesis_SameSeedGeneratesSameFaults checks that the same seed generates the same faults, even
+// in a reused nemesis, and that different seeds generate different faults.
+func TestNemesis_SameSeedGeneratesSameFaults(t *testing.T) {
 	var used fault.Nemesis
 	draw := func(n *fault.Nemesis, seed uint64) (all []fault.Fault) {
 		plan := uniformPlan()
@@ -275,9 +276,9 @@ func TestANemesisRepeats(t *testing.T) {
 	}
 }
 
-// TestLeasesBoundTheClocks checks that if servers use leases, the nemesis generates no clock jumps
-// and no drift above Rho. A plan with only clock jumps then generates no faults.
-func TestLeasesBoundTheClocks(t *testing.T) {
+// TestNemesis_BoundsClockFaultsWithLeases checks that if servers use leases, the nemesis generates
+// no clock jumps and no drift above Rho. A plan with only clock jumps then generates no faults.
+func TestNemesis_BoundsClockFaultsWithLeases(t *testing.T) {
 	for _, rho := range []int64{0, 1, 10_000_000, second / 2} {
 		plan := uniformPlan()
 		plan.Leases, plan.Rho = true, rho
@@ -303,13 +304,13 @@ func TestLeasesBoundTheClocks(t *testing.T) {
 	}
 }
 
-// TestWhatIsDrawnHasItsShape checks that each generated fault is well formed for its kind, in
-// clusters of all sizes.
-func TestWhatIsDrawnHasItsShape(t *testing.T) {
+// TestNemesis_GeneratesWellFormedFaults checks that each generated fault is well formed for its
+// kind, in clusters of all sizes.
+func TestNemesis_GeneratesWellFormedFaults(t *testing.T) {
 	for servers := 1; servers <= 7; servers++ {
 		for _, kind := range fault.Kinds() {
 			if kind == fault.Churn {
-				continue // see TestMovesOfChurn
+				continue // see TestChurn_HealsThenInjectsWellFormedFaults
 			}
 			plan := uniformPlan()
 			plan.Majority = true
@@ -337,9 +338,9 @@ func TestWhatIsDrawnHasItsShape(t *testing.T) {
 	}
 }
 
-// TestMovesOfChurn checks that each move first ends the previous one, and that its faults are well
-// formed and expire.
-func TestMovesOfChurn(t *testing.T) {
+// TestChurn_HealsThenInjectsWellFormedFaults checks that each move first ends the previous one, and
+// that its faults are well formed and expire.
+func TestChurn_HealsThenInjectsWellFormedFaults(t *testing.T) {
 	for servers := 1; servers <= 7; servers++ {
 		plan, members, separated := uniformPlan(), raft.Servers(servers), 0
 		plan.Kinds = fault.Weights{fault.Churn: 1}
@@ -366,9 +367,9 @@ func TestMovesOfChurn(t *testing.T) {
 	}
 }
 
-// TestHowFewVotersAreLeft checks that removals leave at least three voters, or at least one if the
-// plan allows the loss of a majority.
-func TestHowFewVotersAreLeft(t *testing.T) {
+// TestNemesis_RemovalsLeaveMinimumVoters checks that removals leave at least three voters, or at
+// least one if the plan allows the loss of a majority.
+func TestNemesis_RemovalsLeaveMinimumVoters(t *testing.T) {
 	for _, majority := range []bool{false, true} {
 		plan := uniformPlan()
 		plan.Majority = majority
@@ -388,9 +389,10 @@ func TestHowFewVotersAreLeft(t *testing.T) {
 	}
 }
 
-// TestCrashesAimedAtAWholeLog checks that an AimedCrash is often triggered when a server recovers a
-// lost part of its log. This trigger must not be used if no server has lost entries.
-func TestCrashesAimedAtAWholeLog(t *testing.T) {
+// TestAimedCrash_TriggersOnLogRepairOnlyAfterLoss checks that an AimedCrash is often triggered when
+// a server recovers a lost part of its log. This trigger must not be used if no server has lost
+// entries.
+func TestAimedCrash_TriggersOnLogRepairOnlyAfterLoss(t *testing.T) {
 	for _, lost := range []uint32{0, 1} {
 		plan := uniformPlan()
 		plan.Kinds = fault.Weights{}
@@ -497,9 +499,9 @@ func magnitudeError(f *fault.Fault) string {
 	return ""
 }
 
-// TestANemesisIsSpent checks that a nemesis stops at exactly DrawnMax faults, even if one draw
-// generates several.
-func TestANemesisIsSpent(t *testing.T) {
+// TestNemesis_StopsAtDrawnMax checks that a nemesis stops at exactly DrawnMax faults, even if one
+// draw generates several.
+func TestNemesis_StopsAtDrawnMax(t *testing.T) {
 	plan := uniformPlan()
 	plan.Every = random.Constantly(0)
 	for _, kind := range []fault.Kind{fault.Swizzle, fault.Kind(record.Loss)} {

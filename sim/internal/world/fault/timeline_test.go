@@ -34,7 +34,7 @@ func wantHeld(t *testing.T, what string, timeline *fault.Timeline, down, paused 
 	}
 }
 
-func TestNothingIsInForceBeforeItBegins(t *testing.T) {
+func TestTimeline_FaultIsInactiveUntilItBegins(t *testing.T) {
 	timeline := timelineOf(on(record.Crash, 1), on(record.Pause, 2), on(record.Isolate, 3))
 	wantHeld(t, "at the start", timeline, 0, 0)
 	wantCuts(t, "at the start", timeline, "")
@@ -43,9 +43,9 @@ func TestNothingIsInForceBeforeItBegins(t *testing.T) {
 	}
 }
 
-// TestAServerIsHeldWhileAnyFaultHoldsIt checks that overlapping faults affect a server until both
-// have ended, in either order.
-func TestAServerIsHeldWhileAnyFaultHoldsIt(t *testing.T) {
+// TestTimeline_OverlappingFaultsLastUntilBothEnd checks that overlapping faults affect a server
+// until both have ended, in either order.
+func TestTimeline_OverlappingFaultsLastUntilBothEnd(t *testing.T) {
 	for _, order := range [][2]int{{0, 1}, {1, 0}} {
 		crashes := began(on(record.Crash, 1), on(record.Crash, 1))
 		wantHeld(t, "two crashes", crashes, set(1), 0)
@@ -81,16 +81,16 @@ func wantEnd(t *testing.T, timeline *fault.Timeline, i int, want bool) {
 	}
 }
 
-func TestCrashAndPauseHoldApart(t *testing.T) {
+func TestTimeline_CrashAndPauseEndIndependently(t *testing.T) {
 	timeline := began(on(record.Crash, 1), on(record.Pause, 1), on(record.Pause, 2))
 	wantHeld(t, "both", timeline, set(1), set(1, 2))
 	timeline.End(0)
 	wantHeld(t, "after the crash", timeline, 0, set(1, 2))
 }
 
-// TestCounterpartsEndTheirKind checks that a restart or resume ends all matching faults on its
-// server and no others, and that a heal ends all network faults.
-func TestCounterpartsEndTheirKind(t *testing.T) {
+// TestTimeline_RestartResumeAndHealEndMatchingFaults checks that a restart or resume ends all
+// matching faults on its server and no others, and that a heal ends all network faults.
+func TestTimeline_RestartResumeAndHealEndMatchingFaults(t *testing.T) {
 	crashes := []fault.Fault{
 		on(record.Crash, 1), on(record.Crash, 1), on(record.Crash, 2), on(record.Pause, 1),
 	}
@@ -120,18 +120,18 @@ func TestCounterpartsEndTheirKind(t *testing.T) {
 	}
 }
 
-// TestCounterpartsEndOnlyWhatHasBegun checks that a restart or heal does not end faults that begin
-// later.
-func TestCounterpartsEndOnlyWhatHasBegun(t *testing.T) {
+// TestTimeline_RestartAndHealDoNotEndLaterFaults checks that a restart or heal does not end faults
+// that begin later.
+func TestTimeline_RestartAndHealDoNotEndLaterFaults(t *testing.T) {
 	faults := []fault.Fault{on(record.Restart, 1), on(record.Crash, 1), heal, cut(1, 2)}
 	timeline := began(faults...)
 	wantHeld(t, "crash after restart", timeline, set(1), 0)
 	wantCuts(t, "cut after heal", timeline, "1>2")
 }
 
-// TestTheTimelineHoldsTheServersThatWereStruck checks that a fault keeps affecting the servers that
-// were chosen when it began, even if its Target would now select others.
-func TestTheTimelineHoldsTheServersThatWereStruck(t *testing.T) {
+// TestTimeline_KeepsTargetsChosenWhenFaultBegan checks that a fault keeps affecting the servers
+// that were chosen when it began, even if its Target would now select others.
+func TestTimeline_KeepsTargetsChosenWhenFaultBegan(t *testing.T) {
 	faults := []fault.Fault{
 		find(record.Crash, fault.Leader), find(record.Crash, fault.Leader),
 		find(record.Restart, fault.Random), find(record.Isolate, fault.Leader),
@@ -146,7 +146,7 @@ func TestTheTimelineHoldsTheServersThatWereStruck(t *testing.T) {
 	wantCuts(t, "an isolated leader", timeline, "1>3 2>3 3>1 3>2 3>4 4>3")
 }
 
-func TestResetEndsAll(t *testing.T) {
+func TestTimeline_ResetEndsAllFaults(t *testing.T) {
 	timeline := began(on(record.Crash, 1), on(record.Pause, 2), cut(1, 2))
 	faults := []fault.Fault{on(record.Crash, 3), on(record.Crash, 1)}
 	timeline.Reset(faults)
@@ -187,7 +187,7 @@ func wantCuts(t *testing.T, what string, timeline *fault.Timeline, want string) 
 	}
 }
 
-func TestWhatFaultsCutAmongFourServers(t *testing.T) {
+func TestTimeline_LinksCutByEachFault(t *testing.T) {
 	const (
 		halves = "1>3 1>4 2>3 2>4 3>1 3>2 4>1 4>2"         // n1 n2 | n3 n4
 		thirds = "1>3 1>4 2>3 2>4 3>1 3>2 3>4 4>1 4>2 4>3" // n1 n2 | n3 | n4
@@ -219,9 +219,9 @@ func TestWhatFaultsCutAmongFourServers(t *testing.T) {
 	}
 }
 
-// TestFaultsFollowOneByOne checks that the faults in a chain begin one at a time: each waits until
-// its predecessor has begun and ended.
-func TestFaultsFollowOneByOne(t *testing.T) {
+// TestTimeline_ChainedFaultsBeginOneAtATime checks that the faults in a chain begin one at a time:
+// each waits until its predecessor has begun and ended.
+func TestTimeline_ChainedFaultsBeginOneAtATime(t *testing.T) {
 	after := func(f fault.Fault, name, after string) fault.Fault {
 		f.Name, f.After = name, after
 		return f
@@ -249,7 +249,7 @@ func TestFaultsFollowOneByOne(t *testing.T) {
 	}
 }
 
-func TestASteadyTimelineDoesNotAllocate(t *testing.T) {
+func TestTimeline_DoesNotAllocateInSteadyState(t *testing.T) {
 	faults := []fault.Fault{on(record.Crash, 1), partition(set(1, 2)), on(record.Isolate, 2), heal}
 	timeline := timelineOf(faults...)
 	if n := testing.AllocsPerRun(100, func() {

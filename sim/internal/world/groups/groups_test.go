@@ -81,9 +81,10 @@ func TestVotesWaitForTheDisk(t *testing.T) {
 	}
 }
 
-// TestAStormOfElections checks that elections do not converge if votes wait for the disk longer
-// than the candidate timeout, and that a longer timeout fixes that.
-func TestAStormOfElections(t *testing.T) {
+// TestElections_DoNotConvergeIfSyncsOutlastCandidateTimeout checks that elections do not converge
+// if votes wait for the disk longer than the candidate timeout, and that a longer timeout fixes
+// that.
+func TestElections_DoNotConvergeIfSyncsOutlastCandidateTimeout(t *testing.T) {
 	own := server.Config{ElectionTimeout: uniform(vtime.Second, 2*vtime.Second)}
 	disk := healthy{sync: 12 * ms, message: ms}
 	if at := start(new(Groups), Config{Count: 600}, own, 3, disk, 10*vtime.Minute); at != 0 {
@@ -95,10 +96,10 @@ func TestAStormOfElections(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsAreALoad checks that the CPU backlog grows by the amount of heartbeat work that
-// exceeds the CPU's capacity. With three servers, a heartbeat takes five steps: one to send it, one
-// on each follower, and one for each response.
-func TestHeartbeatsAreALoad(t *testing.T) {
+// TestHeartbeats_GrowBacklogBeyondCPUCapacity checks that the CPU backlog grows by the amount of
+// heartbeat work that exceeds the CPU's capacity. With three servers, a heartbeat takes five steps:
+// one to send it, one on each follower, and one for each response.
+func TestHeartbeats_GrowBacklogBeyondCPUCapacity(t *testing.T) {
 	const count, step, interval = 30_000, 20 * vtime.Microsecond, 100 * vtime.Second
 	for _, heartbeat := range []vtime.Duration{2 * vtime.Second, vtime.Second, vtime.Second / 2} {
 		own := server.Config{ElectionTimeout: uniform(vtime.Minute, 2*vtime.Minute)}
@@ -119,9 +120,9 @@ func TestHeartbeatsAreALoad(t *testing.T) {
 	}
 }
 
-// TestAFullQueueDrops checks that if heartbeats need twice the CPU's capacity, the backlog stays at
-// the limit and every other message is dropped.
-func TestAFullQueueDrops(t *testing.T) {
+// TestBacklog_DropsMessagesAtLimit checks that if heartbeats need twice the CPU's capacity, the
+// backlog stays at the limit and every other message is dropped.
+func TestBacklog_DropsMessagesAtLimit(t *testing.T) {
 	const count, step, limit = 1000, 20 * vtime.Microsecond, 100 * ms
 	var g Groups
 	own := server.Config{ElectionTimeout: uniform(vtime.Second, 2*vtime.Second)}
@@ -149,9 +150,9 @@ func (l *links) UseBandwidth(from, to raft.ServerID, _ vtime.Time, messages, byt
 	l.bytes[from][to] += bytes
 }
 
-// TestWritesUseTheLinks checks that each entry causes one message from the leader to each follower,
-// and one response.
-func TestWritesUseTheLinks(t *testing.T) {
+// TestWrites_UseLinkBandwidth checks that each entry causes one message from the leader to each
+// follower, and one response.
+func TestWrites_UseLinkBandwidth(t *testing.T) {
 	const count, each, size = 250, 40, 4000
 	around := links{healthy: healthy{message: ms}}
 	own := server.Config{ElectionTimeout: uniform(100*ms, 200*ms)}

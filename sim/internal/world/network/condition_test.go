@@ -11,8 +11,9 @@ import (
 	"raftkv/sim/internal/world/network"
 )
 
-// TestAConditionIsOfOneDirection checks that a condition affects only one direction of one link.
-func TestAConditionIsOfOneDirection(t *testing.T) {
+// TestCondition_AffectsOneDirectionOfOneLink checks that a condition affects only one direction of
+// one link.
+func TestCondition_AffectsOneDirectionOfOneLink(t *testing.T) {
 	for name, c := range map[string]network.Condition{
 		"cut":       {Cut: true},
 		"clogged":   {Clogged: true},
@@ -42,10 +43,10 @@ func TestAConditionIsOfOneDirection(t *testing.T) {
 	}
 }
 
-// TestLossAndCopiesOfAFaultAddUp checks that the loss and duplication of links and faults combine
-// as independent events. For example, two losses of 50% let 25% through. The bounds are five
-// standard deviations for 10,000 messages.
-func TestLossAndCopiesOfAFaultAddUp(t *testing.T) {
+// TestCondition_LossAndDuplicationCombineIndependently checks that the loss and duplication of
+// links and faults combine as independent events. For example, two losses of 50% let 25% through.
+// The bounds are five standard deviations for 10,000 messages.
+func TestCondition_LossAndDuplicationCombineIndependently(t *testing.T) {
 	const count = 10_000
 	for _, test := range []struct {
 		name              string
@@ -86,9 +87,10 @@ func TestLossAndCopiesOfAFaultAddUp(t *testing.T) {
 	}
 }
 
-// TestAFaultSlowsOnTop checks that a fault slows messages at its rate, in addition to the link's
-// tail latency. The duplicate of a slowed message is slowed too, by an independent delay.
-func TestAFaultSlowsOnTop(t *testing.T) {
+// TestCondition_SlowdownAddsToTailLatency checks that a fault slows messages at its rate, in
+// addition to the link's tail latency. The duplicate of a slowed message is slowed too, by an
+// independent delay.
+func TestCondition_SlowdownAddsToTailLatency(t *testing.T) {
 	const count = 10_000
 	link := network.Link{
 		Latency: random.UniformBetween(0, 99), Duplicate: random.One,
@@ -127,9 +129,9 @@ func TestAFaultSlowsOnTop(t *testing.T) {
 	}
 }
 
-// TestTheLastSlowFaultIsTheOne checks that the last of two slowdowns on a link wins, and that a
+// TestCondition_LastSlowdownWins checks that the last of two slowdowns on a link wins, and that a
 // later fault without a slowdown does not override it.
-func TestTheLastSlowFaultIsTheOne(t *testing.T) {
+func TestCondition_LastSlowdownWins(t *testing.T) {
 	slow := func(by int64) network.Condition {
 		return network.Condition{Slow: random.LongTail{Rate: random.One, By: random.Constantly(by)}}
 	}
@@ -186,8 +188,9 @@ func TestConditionsMatchTheirModel(t *testing.T) {
 	})
 }
 
-// TestConditionsOfAllLinks checks that all links can have conditions at the same time.
-func TestConditionsOfAllLinks(t *testing.T) {
+// TestCondition_CanBeSetOnAllLinksAtOnce checks that all links can have conditions at the same
+// time.
+func TestCondition_CanBeSetOnAllLinksAtOnce(t *testing.T) {
 	n := new(network.Network)
 	all := raft.Servers(raft.MaxServers)
 	n.Reset(network.Config{}, 1, all, 0)

@@ -79,8 +79,9 @@ func TestMessagesInFlightShareNothing(t *testing.T) {
 	}
 }
 
-// TestASlotForgets checks that a reused slot retains nothing from its previous message.
-func TestASlotForgets(t *testing.T) {
+// TestStore_ReusedSlotKeepsNoOldData checks that a reused slot retains nothing from its previous
+// message.
+func TestStore_ReusedSlotKeepsNoOldData(t *testing.T) {
 	n := newNetwork(network.Config{}, 1)
 	n.Done(n.Store(message(1, 1, 1, 1), 1))
 	empty := &raft.Message{Type: raft.RequestVote, From: 1, To: 2}
@@ -174,7 +175,7 @@ func TestResetForgetsMessagesInFlight(t *testing.T) {
 	mustPanic(t, "a delivery of an earlier run's message", func() { n.Done(handle) })
 }
 
-func TestASteadyNetworkDoesNotAllocate(t *testing.T) {
+func TestNetwork_DoesNotAllocateInSteadyState(t *testing.T) {
 	n := newNetwork(lossy, 1)
 	m := message(1, 1, 2, 3)
 	if got := testing.AllocsPerRun(200, func() {
@@ -233,9 +234,9 @@ func TestEntriesInFlightAreCounted(t *testing.T) {
 	want(0)
 }
 
-// TestRoomForEntriesIsNotKeptEverywhere checks that slots that once carried a large batch do not
+// TestStore_ReusedSlotsReleaseLargeBuffers checks that slots that once carried a large batch do not
 // all keep their large buffers.
-func TestRoomForEntriesIsNotKeptEverywhere(t *testing.T) {
+func TestStore_ReusedSlotsReleaseLargeBuffers(t *testing.T) {
 	n := newNetwork(network.Config{}, 1)
 	batch := &raft.Message{Entries: make([]raft.Entry, 100_000)} // 3 MB
 	for range 60 {

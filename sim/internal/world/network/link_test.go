@@ -18,9 +18,9 @@ var rareTail = random.LongTail{Rate: random.One / 100, By: random.UniformBetween
 
 func isSlow(d vtime.Duration) bool { return d >= 1e6 }
 
-// TestATailMakesTheRateOfMessagesSlow checks that a 1% tail slows about 100 of 10,000 messages,
-// within five standard deviations, and leaves the others unaffected.
-func TestATailMakesTheRateOfMessagesSlow(t *testing.T) {
+// TestTailLatency_DelaysMessagesAtConfiguredRate checks that a 1% tail slows about 100 of 10,000
+// messages, within five standard deviations, and leaves the others unaffected.
+func TestTailLatency_DelaysMessagesAtConfiguredRate(t *testing.T) {
 	const count = 10_000
 	for seed := uint64(1); seed <= 5; seed++ {
 		link := network.Link{Latency: latency, Duplicate: random.One, Tail: rareTail}
@@ -50,7 +50,7 @@ func TestATailMakesTheRateOfMessagesSlow(t *testing.T) {
 	}
 }
 
-func TestEveryLengthOfTheTailOccurs(t *testing.T) {
+func TestTailLatency_FollowsDistribution(t *testing.T) {
 	tail := random.LongTail{Rate: random.One, By: random.UniformBetween(10, 19)}
 	config := network.Config{Link: network.Link{Tail: tail, Duplicate: random.One}}
 	n := newNetwork(config, 1)
@@ -109,9 +109,9 @@ func TestThroughputIsTheBandwidth(t *testing.T) {
 	})
 }
 
-// TestALinkIsFreeAgain checks that a message does not wait if the link has transmitted all earlier
-// messages.
-func TestALinkIsFreeAgain(t *testing.T) {
+// TestBandwidth_MessageWaitsOnlyWhileLinkIsBusy checks that a message does not wait if the link has
+// transmitted all earlier messages.
+func TestBandwidth_MessageWaitsOnlyWhileLinkIsBusy(t *testing.T) {
 	link := network.Link{Bandwidth: 1000}
 	n := newNetwork(network.Config{Link: link}, 1)
 	for _, step := range []struct {
@@ -134,9 +134,9 @@ func TestALinkIsFreeAgain(t *testing.T) {
 	}
 }
 
-// TestWhatOccupiesALink checks that a lost message uses bandwidth. Duplicates and messages sent on
-// a cut link use none.
-func TestWhatOccupiesALink(t *testing.T) {
+// TestBandwidth_IsUsedByLostMessagesButNotDuplicatesOrCuts checks that a lost message uses
+// bandwidth. Duplicates and messages sent on a cut link use none.
+func TestBandwidth_IsUsedByLostMessagesButNotDuplicatesOrCuts(t *testing.T) {
 	for _, test := range []struct {
 		name      string
 		link      network.Link
@@ -199,9 +199,9 @@ func TestDelaysDoNotOverflow(t *testing.T) {
 	}
 }
 
-// TestALinkMayBeTooNarrowForEver checks that a message whose transmission time overflows arrives at
-// Never.
-func TestALinkMayBeTooNarrowForEver(t *testing.T) {
+// TestBandwidth_OverflowingTransmissionNeverArrives checks that a message whose transmission time
+// overflows arrives at Never.
+func TestBandwidth_OverflowingTransmissionNeverArrives(t *testing.T) {
 	n := newNetwork(network.Config{Link: network.Link{Bandwidth: 1}}, 1)
 	for range 2 {
 		if fate, _ := n.Send(1, 2, 5, 1<<63); vtime.Time(5).Add(fate.Delays()[0]) != vtime.Never {
@@ -245,9 +245,9 @@ func overtakes(all []sentMessage) bool {
 	return false
 }
 
-// TestNothingOvertakesOnAFIFO checks that a FIFO link never reorders messages, even with loss,
+// TestFIFO_NeverReordersMessages checks that a FIFO link never reorders messages, even with loss,
 // duplication, and delays. Other links do reorder them.
-func TestNothingOvertakesOnAFIFO(t *testing.T) {
+func TestFIFO_NeverReordersMessages(t *testing.T) {
 	overtaken := map[bool]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		link := network.Link{Latency: latency, Loss: tenth, Duplicate: tenth, Tail: rareTail}
@@ -278,7 +278,7 @@ func TestNothingOvertakesOnAFIFO(t *testing.T) {
 	}
 }
 
-func TestAFIFOHoldsUpNoMoreThanItMust(t *testing.T) {
+func TestFIFO_DelaysOnlyUntilPreviousArrival(t *testing.T) {
 	link := network.Link{Latency: latency}
 	plain := newNetwork(network.Config{Link: link}, 1)
 	link.FIFO = true
@@ -320,9 +320,9 @@ func TestClientsHaveALinkToEachServerAndBack(t *testing.T) {
 	}
 }
 
-// TestOtherSettingsShiftNoDraw checks that the base latency of the k'th message is independent of
-// the link's other parameters.
-func TestOtherSettingsShiftNoDraw(t *testing.T) {
+// TestLatency_IsIndependentOfOtherLinkSettings checks that the base latency of the k'th message is
+// independent of the link's other parameters.
+func TestLatency_IsIndependentOfOtherLinkSettings(t *testing.T) {
 	plain := send(newNetwork(lossy, 3), 500)
 	more := lossy
 	more.Tail = random.LongTail{Rate: half, By: random.Constantly(1e9)}
@@ -355,7 +355,7 @@ func TestOtherSettingsShiftNoDraw(t *testing.T) {
 	}
 }
 
-func TestASteadyNetworkOfEverythingDoesNotAllocate(t *testing.T) {
+func TestNetwork_DoesNotAllocateWithAllFeatures(t *testing.T) {
 	everything := lossy
 	everything.Tail, everything.Bandwidth, everything.FIFO = rareTail, 1e6, true
 	everything.Places = []network.Place{{Server: 1, Region: "us"}, {Client: 1, Region: "us"}}
@@ -411,8 +411,9 @@ func TestClientsMessagesAreDuplicatedInSessions(t *testing.T) {
 	}
 }
 
-// TestALinkGivesUp checks that a link drops messages that would be queued for longer than GiveUp.
-func TestALinkGivesUp(t *testing.T) {
+// TestLink_DropsMessagesQueuedLongerThanGiveUp checks that a link drops messages that would be
+// queued for longer than GiveUp.
+func TestLink_DropsMessagesQueuedLongerThanGiveUp(t *testing.T) {
 	config := network.Config{Link: network.Link{Bandwidth: 1000}, GiveUp: vtime.Second}
 	n, arrived := newNetwork(config, 1), 0
 	for range 100 { // each takes 100ms to transmit

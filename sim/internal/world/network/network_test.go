@@ -57,7 +57,7 @@ func mustPanic(t *testing.T, what string, f func()) {
 	f()
 }
 
-func TestTheZeroConfigDeliversAllAtOnce(t *testing.T) {
+func TestZeroConfig_DeliversWithoutLossOrDelay(t *testing.T) {
 	for i, fate := range send(newNetwork(network.Config{}, 1), 100) {
 		if fate != (network.Fate{Copies: 1}) {
 			t.Fatalf("message %d: %+v, want one delivery without delay", i+1, fate)
@@ -85,9 +85,9 @@ func TestDelaysFollowTheirDistribution(t *testing.T) {
 	}
 }
 
-// TestACopyHasADelayOfItsOwn checks that a duplicate's delay is independent of the original's. A
-// duplicate that always arrived with its original would test nothing.
-func TestACopyHasADelayOfItsOwn(t *testing.T) {
+// TestDuplicate_HasIndependentDelay checks that a duplicate's delay is independent of the
+// original's. A duplicate that always arrived with its original would test nothing.
+func TestDuplicate_HasIndependentDelay(t *testing.T) {
 	equal := 0
 	n := newNetwork(network.Config{Link: network.Link{Latency: latency, Duplicate: random.One}}, 1)
 	for _, fate := range send(n, 1000) {
@@ -100,9 +100,10 @@ func TestACopyHasADelayOfItsOwn(t *testing.T) {
 	}
 }
 
-// TestLossAndCopiesComeAtTheirRate checks that loss and duplication occur at the configured rates,
-// within five standard deviations. The seeds are fixed, so the test is deterministic.
-func TestLossAndCopiesComeAtTheirRate(t *testing.T) {
+// TestLossAndDuplication_OccurAtConfiguredRates checks that loss and duplication occur at the
+// configured rates, within five standard deviations. The seeds are fixed, so the test is
+// deterministic.
+func TestLossAndDuplication_OccurAtConfiguredRates(t *testing.T) {
 	const count = 10_000
 	for _, test := range []struct {
 		name            string
@@ -129,7 +130,7 @@ func TestLossAndCopiesComeAtTheirRate(t *testing.T) {
 
 func within(n int, bounds [2]int) bool { return n >= bounds[0] && n <= bounds[1] }
 
-func TestALostMessageSaysWhy(t *testing.T) {
+func TestSend_ReportsReasonForLoss(t *testing.T) {
 	n := newNetwork(network.Config{Link: network.Link{Loss: random.One, Latency: latency}}, 1)
 	if fate, _ := n.Send(1, 2, 0, 0); fate != (network.Fate{Lost: network.RandomLoss}) {
 		t.Errorf("got %+v, want a random loss", fate)
@@ -158,7 +159,7 @@ func setCondition(n *network.Network, from, to raft.ServerID, c network.Conditio
 	n.SetConditions([]network.LinkCondition{{From: from, To: to, Condition: c}})
 }
 
-func TestACutIsOneDirection(t *testing.T) {
+func TestCut_AffectsOneDirection(t *testing.T) {
 	n := newNetwork(network.Config{}, 1)
 	cutOne(n, 1, 2)
 	for from := members.Next(raft.None); from != raft.None; from = members.Next(from) {
@@ -243,10 +244,10 @@ func TestMessagesAreNumberedOnTheirLink(t *testing.T) {
 
 var lossy = network.Config{Link: network.Link{Latency: latency, Loss: tenth, Duplicate: tenth}}
 
-// TestLinksDoNotTouchOneAnother checks that the fate of the k'th message on a link is independent
-// of the traffic on other links. Removing a message from a run therefore changes only what depends
-// on that message.
-func TestLinksDoNotTouchOneAnother(t *testing.T) {
+// TestLink_IsIndependentOfTrafficOnOtherLinks checks that the fate of the k'th message on a link is
+// independent of the traffic on other links. Removing a message from a run therefore changes only
+// what depends on that message.
+func TestLink_IsIndependentOfTrafficOnOtherLinks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
 		alone, crowded := newNetwork(lossy, seed), newNetwork(lossy, seed)
@@ -280,9 +281,9 @@ func useOtherLink(t *rapid.T, n *network.Network) {
 	links[rapid.IntRange(0, len(links)-1).Draw(t, "link")]()
 }
 
-// TestDrawsDoNotTouchOneAnother checks that enabling loss, duplication, or a cut does not change
-// the delay of any message.
-func TestDrawsDoNotTouchOneAnother(t *testing.T) {
+// TestLatency_IsIndependentOfLossDuplicationAndCuts checks that enabling loss, duplication, or a
+// cut does not change the delay of any message.
+func TestLatency_IsIndependentOfLossDuplicationAndCuts(t *testing.T) {
 	plain := send(newNetwork(network.Config{Link: network.Link{Latency: latency}}, 5), 300)
 	for i, fate := range send(newNetwork(lossy, 5), 300) {
 		if fate.Copies > 0 && fate.Delays()[0] != plain[i].Delays()[0] {
@@ -299,7 +300,7 @@ func TestDrawsDoNotTouchOneAnother(t *testing.T) {
 	}
 }
 
-func TestChanceDiffersByLinkAndSeed(t *testing.T) {
+func TestRandomness_DiffersByLinkAndSeed(t *testing.T) {
 	n := newNetwork(lossy, 1)
 	var links [][]network.Fate
 	add := func(one func() network.Fate) {
@@ -324,7 +325,7 @@ func TestChanceDiffersByLinkAndSeed(t *testing.T) {
 	}
 }
 
-func TestClientsLoseButCopyNothing(t *testing.T) {
+func TestClientLink_LosesButDoesNotDuplicateWithoutSessions(t *testing.T) {
 	const count = 10_000
 	n := newNetwork(network.Config{Link: network.Link{Latency: latency, Loss: tenth, Duplicate: random.One}}, 1)
 	var copies [3]int
@@ -354,8 +355,7 @@ func TestAResetNetworkBehavesLikeANewOne(t *testing.T) {
 	}
 }
 
-// TestResetGrows checks that a network can be reset to more servers and clients than it had before.
-func TestResetForgetsMessagesToNoServer(t *testing.T) {
+func TestReset_RestartsNumberingOfMessagesToNoServer(t *testing.T) {
 	n := newNetwork(network.Config{}, 1)
 	n.Send(1, raft.None, 0, 0)
 	n.Reset(network.Config{}, 1, members, clients)
@@ -364,7 +364,9 @@ func TestResetForgetsMessagesToNoServer(t *testing.T) {
 	}
 }
 
-func TestResetGrows(t *testing.T) {
+// TestReset_GrowsToMoreServersAndClients checks that a network can be reset to more servers and
+// clients than it had before.
+func TestReset_GrowsToMoreServersAndClients(t *testing.T) {
 	used := new(network.Network)
 	used.Reset(network.Config{Link: network.Link{Loss: half}}, 3, raft.Servers(2), 0)
 	used.Send(1, 2, 0, 0)

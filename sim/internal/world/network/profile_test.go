@@ -60,7 +60,7 @@ func TestRegionsAreAMatrixOfLatencies(t *testing.T) {
 	}
 }
 
-func TestADifferenceIsOfOneDirectionOrBoth(t *testing.T) {
+func TestDifference_AppliesToOneDirectionUnlessBoth(t *testing.T) {
 	n := newNetwork(network.Config{Differences: []network.Difference{
 		{From: server(1), To: server(2), Latency: takes(3)},
 		{From: server(4), To: server(3), Both: true, Latency: takes(5)},
@@ -75,9 +75,9 @@ func TestADifferenceIsOfOneDirectionOrBoth(t *testing.T) {
 	}
 }
 
-// TestLaterDifferencesGoBeforeEarlierOnes checks that each link parameter comes from the last
+// TestDifference_LaterOverridesEarlier checks that each link parameter comes from the last
 // Difference that sets it. Parameters that no Difference sets keep their defaults.
-func TestLaterDifferencesGoBeforeEarlierOnes(t *testing.T) {
+func TestDifference_LaterOverridesEarlier(t *testing.T) {
 	base := network.Link{
 		Latency: random.Constantly(7), Loss: random.One, Duplicate: random.One,
 		Tail: random.LongTail{Rate: random.One, By: random.Constantly(100)},

@@ -77,8 +77,9 @@ func (c clock) toLocalFloor(virtual vtime.Duration) vtime.Duration {
 	return vtime.Duration(product.Div(product, big.NewInt(billion)).Int64())
 }
 
-// TestAClockWithoutDrift checks that conversions are the identity if there is no drift.
-func TestAClockWithoutDrift(t *testing.T) {
+// TestClock_ConversionsAreIdentityWithoutDrift checks that conversions are the identity if there is
+// no drift.
+func TestClock_ConversionsAreIdentityWithoutDrift(t *testing.T) {
 	for _, d := range []vtime.Duration{0, 1, vtime.Second, longest} {
 		if (clock{}).toVirtual(d) != d || (clock{}).toLocal(d) != d {
 			t.Errorf("%v: toVirtual() = %v, toLocal() = %v, want both unchanged",

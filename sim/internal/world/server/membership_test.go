@@ -61,9 +61,9 @@ func TestAMembershipChangeIsRecordedWithItsEntry(t *testing.T) {
 	}
 }
 
-// TestAServerThatIsDownMayForgetAConfiguration checks that Memberships includes the membership on a
-// crashed server's disk. That membership may be older than the one in use before the crash.
-func TestAServerThatIsDownMayForgetAConfiguration(t *testing.T) {
+// TestMemberships_IncludesDiskMembershipAfterCrash checks that Memberships includes the membership
+// on a crashed server's disk. That membership may be older than the one in use before the crash.
+func TestMemberships_IncludesDiskMembershipAfterCrash(t *testing.T) {
 	r := newHarness(t)
 	learner := raft.Membership{Voters: raft.Servers(3), Learners: raft.SetOf(4)}
 	r.receive(appendEntries(2, 1, at(0, 0), 0, configuration(1, learner)))
@@ -87,9 +87,9 @@ func TestAConfigurationDoesNotChangeTheStore(t *testing.T) {
 	}
 }
 
-// TestASnapshotHasTheConfigurationOfItsTime checks that a snapshot holds the membership as of its
+// TestSnapshot_HoldsMembershipAsOfLastEntry checks that a snapshot holds the membership as of its
 // last entry rather than the current one, and that a restart recovers it.
-func TestASnapshotHasTheConfigurationOfItsTime(t *testing.T) {
+func TestSnapshot_HoldsMembershipAsOfLastEntry(t *testing.T) {
 	one := raft.Membership{Voters: raft.Servers(3), Learners: raft.SetOf(4)}
 	two := raft.Membership{Voters: raft.Servers(3), Learners: raft.SetOf(4, 5)}
 	config := snapshotConfig()

@@ -15,7 +15,7 @@ var errInvalidNode = errors.New("the node is invalid")
 
 func (invalidNode) Check() error { return errInvalidNode }
 
-func TestRestartIsInspected(t *testing.T) {
+func TestRestart_ChecksNodeInvariants(t *testing.T) {
 	d := newHarness(t).server.driver.(*nativeDriver)
 	var reported []error
 	d.SetInvariantReporter(func(err error) { reported = append(reported, err) })

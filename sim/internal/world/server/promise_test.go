@@ -10,7 +10,7 @@ import (
 // The tests in this file check that a message is sent only after the state it depends on is
 // durable. They cover each message type.
 
-func TestARequestForVotesWaitsForTheCandidatesOwnVote(t *testing.T) {
+func TestRequestVote_WaitsUntilOwnVoteIsDurable(t *testing.T) {
 	r := newHarness(t)
 	r.newLines()
 	r.fire(raft.ElectionTimer)
@@ -20,7 +20,7 @@ func TestARequestForVotesWaitsForTheCandidatesOwnVote(t *testing.T) {
 	r.want("persisted 1", "send RequestVote to n2", "send RequestVote to n3")
 }
 
-func TestAGrantedVoteWaits(t *testing.T) {
+func TestGrantedVote_WaitsForSync(t *testing.T) {
 	r := newHarness(t)
 	r.newLines()
 	r.receive(candidate(2, 1))
@@ -32,7 +32,7 @@ func TestAGrantedVoteWaits(t *testing.T) {
 	r.want("send RequestVoteResponse to n2")
 }
 
-func TestARefusedVoteWaitsForNothing(t *testing.T) {
+func TestRejectedVote_DoesNotWaitForSync(t *testing.T) {
 	r := newHarness(t)
 	r.receive(candidate(2, 1))
 	r.syncDone()
@@ -48,7 +48,7 @@ func TestARefusedVoteWaitsForNothing(t *testing.T) {
 	r.want("became_follower", "written 3", "sync 3", "send RequestVoteResponse to n3")
 }
 
-func TestAnAcceptedAppendWaits(t *testing.T) {
+func TestAcceptedAppend_WaitsForSync(t *testing.T) {
 	r := newHarness(t)
 	r.newLines()
 	r.receive(appendEntries(2, 1, at(0, 0), 0, entry(1, 1), entry(1, 2)))
@@ -61,7 +61,7 @@ func TestAnAcceptedAppendWaits(t *testing.T) {
 	}
 }
 
-func TestARefusedAppendWaitsForNothing(t *testing.T) {
+func TestRejectedAppend_DoesNotWaitForSync(t *testing.T) {
 	r := newHarness(t)
 	r.newLines()
 	r.receive(appendEntries(2, 1, at(7, 1), 0, entry(1, 1)))
@@ -99,9 +99,9 @@ func TestALeaderSendsEntriesBeforeItsOwnSync(t *testing.T) {
 	r.want("timer_fired", "send AppendEntries to n2", "send AppendEntries to n3")
 }
 
-// TestALeaderCountsItselfWhenItsDiskHasCaughtUp checks that a leader counts itself toward the
+// TestLeader_CountsTowardMajorityOnlyAfterOwnSync checks that a leader counts itself toward the
 // majority for an entry only after its own sync.
-func TestALeaderCountsItselfWhenItsDiskHasCaughtUp(t *testing.T) {
+func TestLeader_CountsTowardMajorityOnlyAfterOwnSync(t *testing.T) {
 	r := newHarness(t)
 	r.lead()
 	r.propose(1)
@@ -120,10 +120,10 @@ func TestALeaderCountsItselfWhenItsDiskHasCaughtUp(t *testing.T) {
 		"applied 3", "answered 2", "tell 2 ok")
 }
 
-// TestAPromiseMadeDuringASyncWaitsForTheNext checks that a completed sync releases only the
-// messages that depend on writes issued before it began. Messages that depend on later writes wait
-// for the next sync.
-func TestAPromiseMadeDuringASyncWaitsForTheNext(t *testing.T) {
+// TestHeldMessage_WaitsForNextSyncIfWrittenDuringSync checks that a completed sync releases only
+// the messages that depend on writes issued before it began. Messages that depend on later writes
+// wait for the next sync.
+func TestHeldMessage_WaitsForNextSyncIfWrittenDuringSync(t *testing.T) {
 	r := newHarness(t)
 	r.receive(appendEntries(2, 1, at(0, 0), 0, entry(1, 1)))
 	r.newLines()
@@ -153,9 +153,9 @@ func TestHeldVotesAreSentInALaterTermToo(t *testing.T) {
 	}
 }
 
-// TestWhatIsOwedIsCarriedOutInOrder checks that the server executes its actions in order: released
-// messages, the write, the sync, new messages, and then entries to apply.
-func TestWhatIsOwedIsCarriedOutInOrder(t *testing.T) {
+// TestAct_ExecutesPendingOutputInOrder checks that the server executes its actions in order:
+// released messages, the write, the sync, new messages, and then entries to apply.
+func TestAct_ExecutesPendingOutputInOrder(t *testing.T) {
 	r := newHarness(t)
 	r.receive(candidate(2, 1))
 	r.syncDone()
@@ -196,7 +196,7 @@ func TestAHeldMessageKeepsItsEntries(t *testing.T) {
 	}
 }
 
-func TestAStepBeforeAllIsCarriedOutPanics(t *testing.T) {
+func TestStep_PanicsWithPendingOutput(t *testing.T) {
 	r := newHarness(t)
 	m := candidate(2, 1)
 	r.server.Receive(&m)
@@ -211,9 +211,9 @@ func TestAStepBeforeAllIsCarriedOutPanics(t *testing.T) {
 	mustPanic(t, "a step with a pending response", func() { r.server.Receive(&m) })
 }
 
-// TestAPanicLeavesTheServerStepping checks that the server is still Busy after its node panics, so
+// TestBusy_StaysTrueAfterNodePanics checks that the server is still Busy after its node panics, so
 // that the panic can be attributed to it.
-func TestAPanicLeavesTheServerStepping(t *testing.T) {
+func TestBusy_StaysTrueAfterNodePanics(t *testing.T) {
 	r := newHarness(t)
 	if r.server.Busy() {
 		t.Error("Busy() = true for a new server, want false")

@@ -20,7 +20,7 @@ func (r *harness) wantAnswers(want ...Answer) {
 	}
 }
 
-func TestAClientIsAnsweredWhenItsEntryIsApplied(t *testing.T) {
+func TestProposal_GetsResponseWhenEntryIsApplied(t *testing.T) {
 	r := newHarness(t)
 	r.lead()
 	r.propose(1)
@@ -36,9 +36,9 @@ func TestAClientIsAnsweredWhenItsEntryIsApplied(t *testing.T) {
 	}
 }
 
-// TestAnAnswerSaysWhatTheStoreSays checks that responses carry the store's result, including errors
+// TestResponse_CarriesStoreResult checks that responses carry the store's result, including errors
 // and the value of a get.
-func TestAnAnswerSaysWhatTheStoreSays(t *testing.T) {
+func TestResponse_CarriesStoreResult(t *testing.T) {
 	r := newHarness(t)
 	r.lead()
 	commands := []kv.Command{
@@ -68,9 +68,9 @@ func TestAnAnswerSaysWhatTheStoreSays(t *testing.T) {
 	}
 }
 
-// TestAnswersComeBetweenTheEntries checks that a response is sent right after its entry is applied,
-// before the next entry.
-func TestAnswersComeBetweenTheEntries(t *testing.T) {
+// TestResponse_IsSentBeforeNextEntryIsApplied checks that a response is sent right after its entry
+// is applied, before the next entry.
+func TestResponse_IsSentBeforeNextEntryIsApplied(t *testing.T) {
 	r := newHarness(t)
 	r.lead()
 	r.propose(1)
@@ -83,7 +83,7 @@ func TestAnswersComeBetweenTheEntries(t *testing.T) {
 		"applied 2", "answered 1", "tell 1 ok", "applied 3", "answered 2", "tell 2 ok")
 }
 
-func TestOnlyALeaderTakesProposals(t *testing.T) {
+func TestProposal_IsRejectedByFollower(t *testing.T) {
 	r := newHarness(t)
 	r.receive(appendEntries(3, 2, at(0, 0), 0))
 	r.syncDone()
@@ -118,9 +118,9 @@ func overwrite(r *harness, with raft.Entry) {
 	}
 }
 
-// TestAnOverwrittenEntryIsNotAnswered checks that a client gets no response when its entry is
+// TestProposal_GetsNoResponseIfOverwritten checks that a client gets no response when its entry is
 // overwritten. Reporting a failure would be wrong, because another log may still contain the entry.
-func TestAnOverwrittenEntryIsNotAnswered(t *testing.T) {
+func TestProposal_GetsNoResponseIfOverwritten(t *testing.T) {
 	r := newHarness(t)
 	overwrite(r, entry(2, 9))
 	r.wantAnswers()
@@ -129,17 +129,17 @@ func TestAnOverwrittenEntryIsNotAnswered(t *testing.T) {
 	}
 }
 
-// TestAnEqualCommandOfAnotherTermIsNotAnswered checks that a client gets no response if its entry
-// is overwritten by an equal command from another leader.
-func TestAnEqualCommandOfAnotherTermIsNotAnswered(t *testing.T) {
+// TestProposal_GetsNoResponseIfOverwrittenByEqualCommand checks that a client gets no response if
+// its entry is overwritten by an equal command from another leader.
+func TestProposal_GetsNoResponseIfOverwrittenByEqualCommand(t *testing.T) {
 	r := newHarness(t)
 	overwrite(r, entry(2, 1))
 	r.wantAnswers()
 }
 
-// TestAnEntryThatALaterLeaderCommitsIsAnswered checks that a deposed leader responds to its client
-// if a later leader commits the entry.
-func TestAnEntryThatALaterLeaderCommitsIsAnswered(t *testing.T) {
+// TestProposal_GetsResponseIfLaterLeaderCommitsIt checks that a deposed leader responds to its
+// client if a later leader commits the entry.
+func TestProposal_GetsResponseIfLaterLeaderCommitsIt(t *testing.T) {
 	r := newHarness(t)
 	r.lead()
 	r.propose(1)
@@ -150,9 +150,9 @@ func TestAnEntryThatALaterLeaderCommitsIsAnswered(t *testing.T) {
 	r.wantAnswers(Answer{Request: request(1), Outcome: record.OK, Position: at(2, 1)})
 }
 
-// TestProposalsOfALaterTermGetTheirOwnAnswers overwrites a leader's entries and then reelects it.
-// The server must respond only to the clients of its new entries.
-func TestProposalsOfALaterTermGetTheirOwnAnswers(t *testing.T) {
+// TestProposal_OnlyNewOnesGetResponsesAfterReelection overwrites a leader's entries and then
+// reelects it. The server must respond only to the clients of its new entries.
+func TestProposal_OnlyNewOnesGetResponsesAfterReelection(t *testing.T) {
 	r := newHarness(t)
 	overwrite(r, entry(2, 9))
 	r.fire(raft.ElectionTimer)
@@ -181,9 +181,9 @@ func TestACrashForgetsProposals(t *testing.T) {
 	r.wantAnswers()
 }
 
-// TestTheRecordOfAnAppliedEntryHasTheStoresState checks that the record of each applied entry
+// TestAppliedRecord_ContainsStoreDigest checks that the record of each applied entry
 // contains the store's digest, which is used to compare servers.
-func TestTheRecordOfAnAppliedEntryHasTheStoresState(t *testing.T) {
+func TestAppliedRecord_ContainsStoreDigest(t *testing.T) {
 	r := newHarness(t)
 	var store kv.Store
 	var states []uint64
@@ -205,10 +205,10 @@ func TestTheRecordOfAnAppliedEntryHasTheStoresState(t *testing.T) {
 	}
 }
 
-// TestARequestOfASessionIsCarriedOutOnce checks that a request in a session is executed only once.
-// A duplicate gets the same response and is recorded as having no effect. A request in an unknown
-// session is rejected.
-func TestARequestOfASessionIsCarriedOutOnce(t *testing.T) {
+// TestSession_ExecutesDuplicateRequestOnce checks that a request in a session is executed only
+// once. A duplicate gets the same response and is recorded as having no effect. A request in an
+// unknown session is rejected.
+func TestSession_ExecutesDuplicateRequestOnce(t *testing.T) {
 	r := newHarness(t)
 	r.lead()
 	request := func(session, sequence uint64) Request {

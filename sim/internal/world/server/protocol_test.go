@@ -84,9 +84,9 @@ func (h *inheritingGuest) View() guest.View {
 
 func (h *inheritingGuest) Entry(i raft.Index) raft.Entry { return h.log[i] }
 
-// TestALeaderInheritsBeforeItLeads checks that inherited entries are recorded before the server
-// becomes leader, and entries of the new term afterward.
-func TestALeaderInheritsBeforeItLeads(t *testing.T) {
+// TestInheritedEntries_AreRecordedBeforeBecameLeader checks that inherited entries are recorded
+// before the server becomes leader, and entries of the new term afterward.
+func TestInheritedEntries_AreRecordedBeforeBecameLeader(t *testing.T) {
 	config := testConfig()
 	config.Protocol = "heir"
 	r := newHarnessWith(t, config)
@@ -106,9 +106,9 @@ func TestALeaderInheritsBeforeItLeads(t *testing.T) {
 	}
 }
 
-// TestAGuestKeepsToTheRules checks that the server panics as soon as a guest's step violates
-// guest.Rules. The panic must describe the violated rule.
-func TestAGuestKeepsToTheRules(t *testing.T) {
+// TestStep_PanicsIfGuestViolatesRules checks that the server panics as soon as a guest's step
+// violates guest.Rules. The panic must describe the violated rule.
+func TestStep_PanicsIfGuestViolatesRules(t *testing.T) {
 	config := testConfig()
 	config.Protocol = "ticker"
 	r := newHarnessWith(t, config)
@@ -135,9 +135,9 @@ func init() {
 
 func (noDrawGuest) Step(_ *raft.Input, out *raft.Output) { out.Arm = 1 << raft.ElectionTimer }
 
-// TestTheFirstElectionTimeoutIsDrawn checks that the first election timeout is drawn even if the
-// guest does not request it.
-func TestTheFirstElectionTimeoutIsDrawn(t *testing.T) {
+// TestElectionTimeout_FirstIsSampledWithoutGuestRequest checks that the first election timeout is
+// drawn even if the guest does not request it.
+func TestElectionTimeout_FirstIsSampledWithoutGuestRequest(t *testing.T) {
 	config := testConfig()
 	config.Protocol = "forgetful"
 	r := newHarnessWith(t, config)

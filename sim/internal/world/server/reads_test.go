@@ -50,9 +50,9 @@ func missing(operation uint32, applied raft.Index) Answer {
 	}
 }
 
-// TestAReadIsAnsweredAfterARound checks that a read waits for a round of heartbeats and appends no
-// entry. A read that arrives during a round waits for the next round.
-func TestAReadIsAnsweredAfterARound(t *testing.T) {
+// TestReadIndex_WaitsForHeartbeatRound checks that a read waits for a round of heartbeats and
+// appends no entry. A read that arrives during a round waits for the next round.
+func TestReadIndex_WaitsForHeartbeatRound(t *testing.T) {
 	r := newReadHarness(t, ReadIndex)
 	r.proposeGet(1)
 	r.want("taken_to_read", "send AppendEntries to n2", "send AppendEntries to n3")
@@ -69,9 +69,9 @@ func TestAReadIsAnsweredAfterARound(t *testing.T) {
 	}
 }
 
-// TestAReadWaitsForWhatIsCommitted checks that a read observes every entry that was committed when
-// it arrived, even one that was not yet applied.
-func TestAReadWaitsForWhatIsCommitted(t *testing.T) {
+// TestReadIndex_ObservesAllCommittedEntries checks that a read observes every entry that was
+// committed when it arrived, even one that was not yet applied.
+func TestReadIndex_ObservesAllCommittedEntries(t *testing.T) {
 	r := newReadHarness(t, ReadIndex)
 	r.propose(1)
 	r.syncDone()
@@ -91,8 +91,9 @@ func TestAReadWaitsForWhatIsCommitted(t *testing.T) {
 	}
 }
 
-// TestADeposedLeaderRefusesItsReads checks that a leader that steps down rejects its pending reads.
-func TestADeposedLeaderRefusesItsReads(t *testing.T) {
+// TestReadIndex_IsRejectedWhenLeaderStepsDown checks that a leader that steps down rejects its
+// pending reads.
+func TestReadIndex_IsRejectedWhenLeaderStepsDown(t *testing.T) {
 	r := newReadHarness(t, ReadIndex)
 	r.proposeGet(1)
 	r.proposeGet(2)
@@ -134,7 +135,7 @@ func newLeaseholder(t *testing.T) *harness {
 	return r
 }
 
-func TestUnderALeaseReadsAreAnsweredAtOnce(t *testing.T) {
+func TestLeaseRead_NeedsNoRoundUntilLeaseExpires(t *testing.T) {
 	r := newLeaseholder(t)
 	r.proposeGet(1)
 	r.want("taken_to_read", "answered 1", "tell 1 key missing")
@@ -144,9 +145,9 @@ func TestUnderALeaseReadsAreAnsweredAtOnce(t *testing.T) {
 	r.want("taken_to_read", "send AppendEntries to n2", "send AppendEntries to n3")
 }
 
-// TestALeaseCountsFromItsOwnRound checks that a lease is measured from the start of the round that
-// grants it, even if a later round has begun.
-func TestALeaseCountsFromItsOwnRound(t *testing.T) {
+// TestLease_IsMeasuredFromStartOfGrantingRound checks that a lease is measured from the start of
+// the round that grants it, even if a later round has begun.
+func TestLease_IsMeasuredFromStartOfGrantingRound(t *testing.T) {
 	r := newLeaseholder(t)
 	r.fire(raft.LeaseTimer) // the lease expires, so the next read needs a round
 	began := r.clock.Now()
@@ -157,9 +158,9 @@ func TestALeaseCountsFromItsOwnRound(t *testing.T) {
 	r.wantDeadline(raft.LeaseTimer, began.Add(100))
 }
 
-// TestALateAnswerGivesNoLease covers a lease that has already expired when it is granted. The lease
-// must end before the server handles anything else.
-func TestALateAnswerGivesNoLease(t *testing.T) {
+// TestLease_EndsAtOnceIfGrantedAfterExpiry covers a lease that has already expired when it is
+// granted. The lease must end before the server handles anything else.
+func TestLease_EndsAtOnceIfGrantedAfterExpiry(t *testing.T) {
 	r := newReadHarness(t, ReadLease)
 	began := r.clock.Now()
 	r.fire(raft.HeartbeatTimer)
@@ -176,9 +177,9 @@ func TestALateAnswerGivesNoLease(t *testing.T) {
 	}
 }
 
-// TestALeaseFollowsTheClock checks that clock drift stretches a lease like any other timer. A
-// forward clock jump must shorten a lease even if it occurs before the lease is granted.
-func TestALeaseFollowsTheClock(t *testing.T) {
+// TestLease_IsAffectedByClockDriftAndJumps checks that clock drift stretches a lease like any other
+// timer. A forward clock jump must shorten a lease even if it occurs before the lease is granted.
+func TestLease_IsAffectedByClockDriftAndJumps(t *testing.T) {
 	r := newReadHarness(t, ReadLease)
 	r.server.SetDrift(-billion / 2)
 	began := r.clock.Now()
@@ -204,9 +205,9 @@ func TestATransferEndsTheLease(t *testing.T) {
 	}
 }
 
-// TestARequestToHandOverIsRecorded checks that the record of a transfer request shows whether it
-// was accepted, and if not, why.
-func TestARequestToHandOverIsRecorded(t *testing.T) {
+// TestTransferLeadership_RecordsAcceptanceOrReason checks that the record of a transfer request
+// shows whether it was accepted, and if not, why.
+func TestTransferLeadership_RecordsAcceptanceOrReason(t *testing.T) {
 	r := newReadHarness(t, ReadIndex)
 	var last record.Record
 	r.clock.Reset(func(rec *record.Record) { last = *rec })
@@ -272,9 +273,9 @@ func TestLeaseFor(t *testing.T) {
 	}
 }
 
-// TestAnUnaskedTransferIsRecorded checks that a transfer that the node starts by itself is recorded
-// once, and before the rejection that it causes.
-func TestAnUnaskedTransferIsRecorded(t *testing.T) {
+// TestTransferLeadership_IsRecordedOnceIfNodeStartsIt checks that a transfer that the node starts
+// by itself is recorded once, and before the rejection that it causes.
+func TestTransferLeadership_IsRecordedOnceIfNodeStartsIt(t *testing.T) {
 	r := newLeaseholder(t)
 	r.server.Node().Step(&raft.Input{Type: raft.TransferLeadership, Target: 2}, new(raft.Output))
 	r.propose(1)

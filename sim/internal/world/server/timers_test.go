@@ -38,9 +38,9 @@ func TestElectionTimeoutsFollowTheirDistribution(t *testing.T) {
 	}
 }
 
-// TestCandidatesCanHaveATimeoutOfTheirOwn checks that candidates use CandidateTimeout, and that
-// setting it does not change the sequence of election timeouts.
-func TestCandidatesCanHaveATimeoutOfTheirOwn(t *testing.T) {
+// TestCandidateTimeout_AppliesOnlyToCandidates checks that candidates use CandidateTimeout, and
+// that setting it does not change the sequence of election timeouts.
+func TestCandidateTimeout_AppliesOnlyToCandidates(t *testing.T) {
 	config := testConfig()
 	usual := newHarnessWith(t, config)
 	config.CandidateTimeout = random.UniformBetween(1000, 2000)
@@ -100,7 +100,7 @@ func TestFollowersUseNoListedTimeouts(t *testing.T) {
 	r.wantDeadline(raft.ElectionTimer, 410)
 }
 
-func TestARefusedCandidateGetsNoTime(t *testing.T) {
+func TestElectionTimer_IsNotResetByRejectedVote(t *testing.T) {
 	r := newHarness(t)
 	r.receive(candidate(2, 1))
 	r.syncDone()
@@ -132,7 +132,7 @@ func TestALeaderSendsHeartbeatsInTime(t *testing.T) {
 	}
 }
 
-func TestTimersCanBeOff(t *testing.T) {
+func TestTimers_DoNotFireWhenDisabled(t *testing.T) {
 	config := testConfig()
 	config.Heartbeat, config.ElectionTimeout = 0, random.Constantly(0)
 	r := newHarnessWith(t, config)
@@ -154,9 +154,9 @@ func TestTimersCanBeOff(t *testing.T) {
 	}
 }
 
-// TestStandingForElectionFiresTheElectionTimer checks that ExpireElectionTimer expires the regular
+// TestExpireElectionTimer_FiresTimerOnce checks that ExpireElectionTimer expires the regular
 // election timer rather than adding a second one.
-func TestStandingForElectionFiresTheElectionTimer(t *testing.T) {
+func TestExpireElectionTimer_FiresTimerOnce(t *testing.T) {
 	r := newHarness(t)
 	r.server.ExpireElectionTimer()
 	if timer := r.next(); timer != raft.ElectionTimer || r.clock.Now() != 0 {
@@ -200,9 +200,9 @@ func TestTimersOfADownServerDoNotFire(t *testing.T) {
 	r.wantDeadline(raft.HeartbeatTimer, vtime.Never)
 }
 
-// TestTimersThatRanOutDuringAPauseAreOverdue checks that timers that expire during a pause become
+// TestTimers_BecomeOverdueDuringPause checks that timers that expire during a pause become
 // overdue instead of firing, and fire once after the server resumes.
-func TestTimersThatRanOutDuringAPauseAreOverdue(t *testing.T) {
+func TestTimers_BecomeOverdueDuringPause(t *testing.T) {
 	r := newHarness(t)
 	r.lead()
 	r.newLines()
@@ -260,9 +260,9 @@ func TestACrashForgetsOverdueTimers(t *testing.T) {
 	}
 }
 
-// TestADiskWorksDuringAPause checks that a sync completes during a pause, and that the server
+// TestSync_CompletesDuringPause checks that a sync completes during a pause, and that the server
 // learns of it when it resumes.
-func TestADiskWorksDuringAPause(t *testing.T) {
+func TestSync_CompletesDuringPause(t *testing.T) {
 	r := newHarness(t)
 	r.receive(candidate(2, 1))
 	r.server.Pause()
@@ -284,10 +284,10 @@ func TestADiskWorksDuringAPause(t *testing.T) {
 	}
 }
 
-// TestAnOverdueElectionComesBeforeTheNews checks that an overdue election timeout can be handled
-// before a completed sync. The vote requests then wait for their own write, and the sync releases
-// only the earlier messages.
-func TestAnOverdueElectionComesBeforeTheNews(t *testing.T) {
+// TestOverdueElection_CanPrecedeCompletedSync checks that an overdue election timeout can be
+// handled before a completed sync. The vote requests then wait for their own write, and the sync
+// releases only the earlier messages.
+func TestOverdueElection_CanPrecedeCompletedSync(t *testing.T) {
 	r := newHarness(t)
 	r.receive(candidate(2, 1))
 	r.server.Pause()
@@ -309,7 +309,7 @@ func TestAnOverdueElectionComesBeforeTheNews(t *testing.T) {
 	r.want("persisted 2", "send RequestVote to n2", "send RequestVote to n3")
 }
 
-func TestACrashDuringAPauseKeepsWhatTheDiskDid(t *testing.T) {
+func TestCrash_KeepsWritesSyncedDuringPause(t *testing.T) {
 	r := newHarness(t)
 	r.receive(candidate(2, 1))
 	r.server.Pause()
@@ -338,9 +338,10 @@ func TestTimerSourcesNameServerAndTimer(t *testing.T) {
 	}
 }
 
-// TestAPauseBetweenTwoActions checks that a server can be paused between two actions. If its sync
-// completes during the pause, an unsent message still waits until the server learns of the sync.
-func TestAPauseBetweenTwoActions(t *testing.T) {
+// TestPause_BetweenActionsKeepsUnsentMessage checks that a server can be paused between two
+// actions. If its sync completes during the pause, an unsent message still waits until the server
+// learns of the sync.
+func TestPause_BetweenActionsKeepsUnsentMessage(t *testing.T) {
 	r := newHarness(t)
 	m := candidate(2, 1)
 	r.server.Receive(&m)
@@ -357,10 +358,10 @@ func TestAPauseBetweenTwoActions(t *testing.T) {
 	}
 }
 
-// TestATimerThatIsArmedAnewIsNotOverdue covers a timer that expires while a slow server is handling
+// TestTimers_AreNotOverdueAfterRearming covers a timer that expires while a slow server is handling
 // a message. If the message rearms the timer, the timer must not be overdue. Otherwise a follower
 // would forget its leader right after hearing from it, in the middle of a lease.
-func TestATimerThatIsArmedAnewIsNotOverdue(t *testing.T) {
+func TestTimers_AreNotOverdueAfterRearming(t *testing.T) {
 	r := newHarness(t)
 	r.server.Postpone(raft.ElectionTimer)
 	r.receive(raft.Message{Type: raft.AppendEntries, From: 2, To: 1, Term: 1})

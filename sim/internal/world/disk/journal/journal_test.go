@@ -96,9 +96,9 @@ func TestRecoveryReturnsWhatWasWritten(t *testing.T) {
 	}
 }
 
-// TestATornTailIsCut checks that a damaged record after the boundary ends the log and does not
-// count as data loss.
-func TestATornTailIsCut(t *testing.T) {
+// TestRecover_TruncatesTornTail checks that a damaged record after the boundary ends the log and
+// does not count as data loss.
+func TestRecover_TruncatesTornTail(t *testing.T) {
 	d := synced(1, 4)
 	last := d.records[4]
 	for length := range last {
@@ -139,9 +139,9 @@ func TestRecordsMissingBeforeTheBoundaryAreReported(t *testing.T) {
 	}
 }
 
-// TestOneBoundaryIsEnough checks that recovery uses the older boundary if the newer one is damaged,
-// and keeps the records after it.
-func TestOneBoundaryIsEnough(t *testing.T) {
+// TestRecover_UsesOlderBoundaryIfNewerIsDamaged checks that recovery uses the older boundary if the
+// newer one is damaged, and keeps the records after it.
+func TestRecover_UsesOlderBoundaryIfNewerIsDamaged(t *testing.T) {
 	for bit := range 8 * len(synced(3, 5).boundaries[1]) {
 		d := synced(3, 5)
 		d.boundaries[1][bit/8] ^= 1 << (bit % 8)
@@ -152,7 +152,7 @@ func TestOneBoundaryIsEnough(t *testing.T) {
 	}
 }
 
-func TestWithoutABoundaryNothingIsTrusted(t *testing.T) {
+func TestRecover_FailsIfBothBoundariesAreDamaged(t *testing.T) {
 	d := synced(3, 5)
 	d.boundaries[0], d.boundaries[1] = d.boundaries[0][:9], nil
 	if _, err := d.recover(); !errors.Is(err, journal.ErrNoBoundary) {
@@ -160,9 +160,9 @@ func TestWithoutABoundaryNothingIsTrusted(t *testing.T) {
 	}
 }
 
-// TestARecordInTheWrongPlaceIsDamage checks that a misdirected write counts as damage even though
+// TestRecover_DetectsMisdirectedWrite checks that a misdirected write counts as damage even though
 // its checksum is valid.
-func TestARecordInTheWrongPlaceIsDamage(t *testing.T) {
+func TestRecover_DetectsMisdirectedWrite(t *testing.T) {
 	for from := range chain() {
 		for to := range chain() {
 			d := synced(4, 5)
@@ -179,9 +179,9 @@ func TestARecordInTheWrongPlaceIsDamage(t *testing.T) {
 	}
 }
 
-// TestALossIsRememberedAfterAnother checks that an unrepaired loss survives further recoveries,
-// even if more data is lost.
-func TestALossIsRememberedAfterAnother(t *testing.T) {
+// TestRecover_KeepsUnrepairedLossAfterFurtherLoss checks that an unrepaired loss survives further
+// recoveries, even if more data is lost.
+func TestRecover_KeepsUnrepairedLossAfterFurtherLoss(t *testing.T) {
 	first := raft.Loss{LogState: raft.LogState{Index: 9, Term: 3}, Highest: 4}
 	d := synced(4, 5)
 	b := after(3, 5)
@@ -196,10 +196,10 @@ func TestALossIsRememberedAfterAnother(t *testing.T) {
 	}
 }
 
-// TestALossKnowsWhatIsNewer checks that Loss.Highest includes the terms of the surviving log, which
-// may be higher than those of the lost entries. That happens if the lost write came from a later
-// leader that overwrote the log with entries from an earlier term.
-func TestALossKnowsWhatIsNewer(t *testing.T) {
+// TestRecover_LossIncludesHighestSurvivingTerm checks that Loss.Highest includes the terms of the
+// surviving log, which may be higher than those of the lost entries. That happens if the lost write
+// came from a later leader that overwrote the log with entries from an earlier term.
+func TestRecover_LossIncludesHighestSurvivingTerm(t *testing.T) {
 	hard := raft.HardState{CurrentTerm: 8}
 	old, last := raft.LogState{Index: 1, Term: 6}, raft.LogState{Index: 2, Term: 3}
 	entry := func(term raft.Term) raft.Entry { return raft.Entry{Term: term, Kind: raft.NoOp} }
