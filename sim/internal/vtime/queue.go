@@ -110,39 +110,38 @@ func (q *Queue) pushSlow(event Event) {
 
 // Peek returns the earliest event without removing it. The boolean is false if the queue is empty.
 func (q *Queue) Peek() (first Event, ok bool) {
-	first, _ = q.PopUntil(-1) // no event has a negative time
-	return first, q.peeked
+	if q.count == 0 {
+		return Event{Key: Key{At: q.last}}, false
+	}
+	if !q.peeked {
+		q.next, q.peeked = q.takeFirst(), true
+	}
+	return q.next, true
 }
 
 // Pop removes and returns the earliest event. The boolean is false if the queue is empty.
-func (q *Queue) Pop() (first Event, ok bool) { return q.PopUntil(Never) }
+func (q *Queue) Pop() (first Event, ok bool) {
+	if first, ok = q.Peek(); ok {
+		q.peeked = false
+		q.count--
+		q.last = first.At
+	}
+	return first, ok
+}
 
-// PopUntil is like Pop, but leaves the event in the queue and returns false if the event is later
-// than limit.
-func (q *Queue) PopUntil(limit Time) (first Event, ok bool) {
-	switch {
-	case q.peeked:
-		first, q.peeked = q.next, false
-	case q.count > len(q.heap): // the ring is not empty
-		list := q.ring.firstList(tickOf(q.last))
-		if s := q.ring.head(list); len(q.heap) == 0 || !q.heap[0].Before(s.Key) {
-			first = s.Event
-			q.ring.drop(list, s)
-		} else {
-			first = q.heap.pop()
-		}
-	case q.count > 0:
-		first = q.heap.pop()
-	default:
-		return Event{Key: Key{At: q.last}}, false
+// takeFirst removes the earliest event from the ring or the heap, which must hold all pending
+// events, and at least one.
+func (q *Queue) takeFirst() Event {
+	if q.count == len(q.heap) { // the ring is empty
+		return q.heap.pop()
 	}
-	if first.At > limit {
-		q.next, q.peeked = first, true
-		return first, false
+	list := q.ring.firstList(tickOf(q.last))
+	head := q.ring.head(list)
+	if len(q.heap) > 0 && q.heap[0].Before(head.Key) {
+		return q.heap.pop()
 	}
-	q.count--
-	q.last = first.At
-	return first, true
+	q.ring.drop(list, head)
+	return head.Event
 }
 
 // Pending returns all pending events in order, in a new slice, without removing them. It sorts the

@@ -133,22 +133,6 @@ func (m *queueMachine) Pop(t *rapid.T) {
 	m.now = got.At
 }
 
-// PopUntil pops with a limit just before, at, or just after the earliest event.
-func (m *queueMachine) PopUntil(t *rapid.T) {
-	if len(m.sorted) == 0 {
-		t.Skip("the queue is empty")
-	}
-	want := m.sorted[0]
-	limit := min(want.At, Never-1) + Time(rapid.Int64Range(-1, 1).Draw(t, "offset"))
-	got, ok := m.queue.PopUntil(limit)
-	if ok != (want.At <= limit) || ok && got != want {
-		t.Fatalf("PopUntil(%d) gives %v, %v; the earliest event is %v", limit, got, ok, want)
-	}
-	if ok {
-		m.sorted, m.now = m.sorted[1:], got.At
-	}
-}
-
 func (m *queueMachine) PopMany(t *rapid.T) {
 	for range rapid.IntRange(1, 40).Draw(t, "many") {
 		m.Pop(t)
