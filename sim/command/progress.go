@@ -103,12 +103,15 @@ func (sh *shell) interject(line string) {
 // A progress tracks and displays the progress of a sweep, study, or rehearsal.
 type progress struct {
 	progressLine
-	planned        uint64        // total number of runs; 0 if unknown
-	before         uint64        // runs completed before this process started
-	ran            uint64        // runs completed by this process
-	budget         time.Duration // 0 for no limit
-	failures       func() uint64 // counts the failed runs; nil if not applicable
-	noFailureLimit bool          // whether -max-failures is unset
+	planned uint64        // total number of runs; 0 if unknown
+	before  uint64        // runs completed before this process started
+	ran     uint64        // runs completed by this process
+	budget  time.Duration // 0 for no limit
+
+	// failures returns the number of failed runs, and names the first. Only a sweep sets it.
+	failures       func() (count uint64, first string)
+	hasFailure     bool // whether runDone has seen a failure
+	noFailureLimit bool // whether -max-failures is unset
 }
 
 // manyFailures is the number of failures at which the progress line suggests -max-failures, if
@@ -122,9 +125,16 @@ func (p *progress) start(sh *shell, before uint64, budget time.Duration) {
 	}
 }
 
-// runDone records that a run has finished and updates the display.
+// runDone records that a run has finished and updates the display. The first failure appears on
+// the status line at once, because the next run may take minutes.
 func (p *progress) runDone() {
 	p.ran++
+	if p.failures != nil && !p.hasFailure {
+		if count, _ := p.failures(); count > 0 {
+			p.hasFailure = true
+			p.sh.paint(p.line(time.Since(p.begin)))
+		}
+	}
 	p.show(p.line)
 }
 
@@ -138,26 +148,29 @@ func (p *progress) line(after time.Duration) string {
 	return fmt.Sprintf("[%-*s] %s", width, strings.Repeat("=", full), p.summary(after))
 }
 
-// summary formats the number of completed runs, the rate, the time left, and the number of
-// failures. The argument is the elapsed time.
+// summary formats the number of completed runs, the failures, the rate, and the time left. The
+// failures come early, because a narrow terminal truncates the line. The argument is the elapsed
+// time.
 func (p *progress) summary(after time.Duration) string {
 	done := p.before + p.ran
-	text := fmt.Sprintf("%d runs", done)
+	text, advice := fmt.Sprintf("%d runs", done), ""
 	if p.planned > 0 {
 		text = fmt.Sprintf("%d of %d runs", done, p.planned)
+	}
+	if p.failures != nil {
+		count, first := p.failures()
+		text += fmt.Sprintf(", %d failed", count)
+		if count > 0 {
+			text += fmt.Sprintf(" (first: %s)", first)
+		}
+		if p.noFailureLimit && count >= manyFailures && count == done {
+			advice = fmt.Sprintf("; use -max-failures %d to stop early", manyFailures)
+		}
 	}
 	if p.ran > 0 {
 		text += fmt.Sprintf(", %s runs/s%s", rate(p.ran, after), p.timeLeft(after))
 	}
-	if p.failures == nil {
-		return text
-	}
-	failures := p.failures()
-	text += fmt.Sprintf(", %d failed", failures)
-	if p.noFailureLimit && failures >= manyFailures && failures == done {
-		text += fmt.Sprintf("; use -max-failures %d to stop early", manyFailures)
-	}
-	return text
+	return text + advice
 }
 
 // timeLeft formats the estimated remaining time, capped by the budget. It returns "" if there is no

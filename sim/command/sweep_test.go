@@ -503,31 +503,50 @@ func TestASlowSeedHoldsNothingUp(t *testing.T) {
 	}
 }
 
-// TestProgressInWords checks the numbers in a progress line: runs done and planned, rate, time left, and failures. If
-// every seed fails, the line also suggests -max-failures.
+// TestProgressInWords checks the numbers in a progress line: runs done and planned, failures, the first failing
+// seed, rate, and time left. If every seed fails, the line also suggests -max-failures.
 func TestProgressInWords(t *testing.T) {
-	values := regexp.MustCompile(`\d[\d.ms]*|-max-failures`)
+	values := regexp.MustCompile(`@?\d[\d.ms]*|-max-failures`)
 	for _, test := range []struct {
 		progress progress
 		after    time.Duration
 		failures uint64
 		want     string
 	}{
-		{progress{ran: 185, noFailureLimit: true}, time.Second, 185, "185 1000 185 4s 185 -max-failures 10"},
-		{progress{ran: 185, noFailureLimit: true}, time.Second, 184, "185 1000 185 4s 184"},
+		{progress{ran: 185, noFailureLimit: true}, time.Second, 185, "185 1000 185 @7 185 4s -max-failures 10"},
+		{progress{ran: 185, noFailureLimit: true}, time.Second, 184, "185 1000 184 @7 185 4s"},
 		{progress{before: 100}, 0, 0, "100 1000 0"},
-		{progress{before: 100, ran: 300, noFailureLimit: true}, 10 * time.Second, 2, "400 1000 30 20s 2"},
-		{progress{before: 100, ran: 300}, 10 * time.Second, 2, "400 1000 30 2"},
-		{progress{before: 100, ran: 300, noFailureLimit: true}, 10 * time.Minute, 2, "400 1000 0.50 20m0s 2"},
-		{progress{before: 100, ran: 300, budget: 15 * time.Second}, 10 * time.Second, 2, "400 1000 30 5s 2"},
+		{progress{before: 100, ran: 300, noFailureLimit: true}, 10 * time.Second, 2, "400 1000 2 @7 30 20s"},
+		{progress{before: 100, ran: 300}, 10 * time.Second, 2, "400 1000 2 @7 30"},
+		{progress{before: 100, ran: 300, noFailureLimit: true}, 10 * time.Minute, 2, "400 1000 2 @7 0.50 20m0s"},
+		{progress{before: 100, ran: 300, budget: 15 * time.Second}, 10 * time.Second, 2, "400 1000 2 @7 30 5s"},
 	} {
 		p := test.progress
-		p.planned, p.failures = 1000, func() uint64 { return test.failures }
+		p.planned, p.failures = 1000, func() (uint64, string) { return test.failures, "stress@7" }
 		line := p.summary(test.after)
 		if got := strings.Join(values.FindAllString(line, -1), " "); got != test.want {
 			t.Errorf("%q has the values %s, want %s", line, got, test.want)
 		}
 		golden.Printf(t, "%s", line)
+	}
+}
+
+// TestProgressNamesFirstFailure checks that the status line names the first failing seed as soon as it has failed, in
+// a form that sim replay accepts.
+func TestProgressNamesFirstFailure(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeBelow(t, ".", "lying.toml", "num_nodes = 1\nstorage.lie_sync = 1.0")
+	var stderr bytes.Buffer
+	sh := &shell{stdout: new(bytes.Buffer), stderr: &stderr, canPaint: true}
+	if code := sim(sh, strings.Fields("sweep default lying.toml -seeds 5-7 -j 1 -q")); code != exitViolation {
+		t.Fatalf("got exit code %d, want %d", code, exitViolation)
+	}
+	first := regexp.MustCompile(`(\d+) of 6 runs, (\d+) failed \(first: (\S+)\)`).FindStringSubmatch(stderr.String())
+	if want := []string{"4", "1", "lying.toml@5"}; first == nil || !slices.Equal(first[1:], want) {
+		t.Fatalf("got %q, want a status line with the runs, failures, and first failure %q", &stderr, want)
+	}
+	if code, _, _ := typed("replay " + first[3] + " -q"); code != exitViolation {
+		t.Errorf("replay %s: got exit code %d, want %d", first[3], code, exitViolation)
 	}
 }
 

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"raftkv/sim/internal/analysis/check"
@@ -38,9 +39,10 @@ type Report struct {
 	done         uint64           // number of runs added by Run, in plan order
 	profile      gocover.Profile
 	failures     uint64
-	limitReached bool // plan.MaxFailures was reached
-	hasHung      bool // Run has stopped because a step of raft/ or kv/ did not return
-	foreign      bool // the runs came from a binary built from different source code
+	firstFailure string // as NAME@SEED
+	limitReached bool   // plan.MaxFailures was reached
+	hasHung      bool   // Run has stopped because a step of raft/ or kv/ did not return
+	foreign      bool   // the runs came from a binary built from different source code
 }
 
 // scenarioReport accumulates the results of one scenario.
@@ -123,8 +125,8 @@ func (r *Report) Done() (done, planned uint64) {
 	return done, r.plan.Count()
 }
 
-// Failures returns the number of runs that have failed so far.
-func (r *Report) Failures() uint64 { return r.failures }
+// Failures returns the number of runs that have failed so far, and the first of them as NAME@SEED.
+func (r *Report) Failures() (count uint64, first string) { return r.failures, r.firstFailure }
 
 // Complete reports whether all runs that the plan requires are in the report.
 func (r *Report) Complete() bool { return r.totalMissing() == 0 && r.unfinished() == "" }
@@ -149,7 +151,9 @@ func (r *Report) add(l *Line) {
 	r.scenarios[subject].add(l)
 	r.profile.Add(l.Covered)
 	if l.failed() {
-		r.failures++
+		if r.failures++; r.failures == 1 {
+			r.firstFailure = fmt.Sprintf("%s@%d", r.plan.Subjects[subject].Argument, l.Seed)
+		}
 		r.limitReached = r.failures == r.plan.MaxFailures
 	}
 }
