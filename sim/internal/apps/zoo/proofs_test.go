@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"go/scanner"
+	"go/token"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -84,8 +86,8 @@ func TestProofs(t *testing.T) {
 
 func isBreak(r rune) bool { return r == ' ' || r == ':' }
 
-// hashOfRaft returns a prefix of the SHA-256 hash of the concatenated source files of raft/. It
-// skips source.go, which only embeds the others.
+// hashOfRaft returns a prefix of the SHA-256 hash of the tokens in the source files of raft/, so a
+// change of a comment keeps the proofs. It skips source.go, which only embeds the others.
 func hashOfRaft(t *testing.T) string {
 	files, _ := filepath.Glob(root + "/raft/*.go")
 	types, _ := filepath.Glob(root + "/raft/api/*.go")
@@ -96,7 +98,11 @@ func hashOfRaft(t *testing.T) string {
 			if err != nil {
 				t.Fatal(err)
 			}
-			sum.Write(text)
+			var s scanner.Scanner
+			s.Init(token.NewFileSet().AddFile(file, -1, len(text)), text, nil, 0)
+			for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
+				fmt.Fprintf(sum, "%v %q\n", kind, literal)
+			}
 		}
 	}
 	return fmt.Sprintf("%x", sum.Sum(nil)[:4])
