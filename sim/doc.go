@@ -3,9 +3,10 @@
 //	go run ./sim -scenario scenarios/default.toml -seed 42
 //
 // A single-threaded scheduler pops events from a queue ordered by virtual time and passes them to
-// pure Raft step functions. All randomness comes from a PRNG keyed by the seed. The simulator's
-// only output is a stream of records; checks, metrics, and renderers consume it. The same scenario
-// and seed therefore produce the same run on any machine.
+// pure Raft step functions. All randomness comes from a PRNG keyed by the seed, so the same
+// scenario and seed produce the same run on any machine. The simulator emits a stream of records,
+// from which the checks, timelines, and most metrics are computed. Unavailability and the hints
+// also read the simulator's state.
 //
 // Run "sim help" for the commands. The rest of this page describes the architecture.
 //
