@@ -100,6 +100,12 @@ var definitions = sync.OnceValue(func() []scenario.Definition {
 		m, _ := study.MetricNamed(name)
 		define(name, "Study metric "+name, m.Help(),
 			"To compare settings by it, run sim study -by "+name+". See sim help study.")
+		last := &all[len(all)-1]
+		last.Names = append(last.Names, m.Heading())
+	}
+	for _, m := range against.Metrics() {
+		define(m.Name, "Regression metric "+m.Name, m.About,
+			"To apply -worse only to this metric, add -by "+m.Name+". See sim help against.")
 	}
 	for _, m := range goserver.Keys() {
 		const more = "See sim help servers."
@@ -116,7 +122,7 @@ var definitions = sync.OnceValue(func() []scenario.Definition {
 
 // topics returns the names of all help pages, including those of commands.
 func topics() []string {
-	names := append(namesOf(commands()), "topics", "when", "description",
+	names := append(namesOf(commands()), "topics", "when", "coverage", "description",
 		"remark", "hint", "hints", "caveat", "caveats")
 	for _, t := range helpTopics() {
 		names = append(names, t.name)
@@ -131,7 +137,7 @@ func pageOn(name string) (page string, known bool) {
 		return overview(), true
 	case "topics":
 		return topicsPage(), true
-	case "when":
+	case "when", "coverage":
 		name = "marks"
 	case "description":
 		name = "servers"
