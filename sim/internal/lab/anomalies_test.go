@@ -25,10 +25,10 @@ var operations = []record.Kind{
 	record.Written, record.SnapshotWritten, record.Compacted, record.Persisted,
 }
 
-// TestEachDiskOperationCanGoWrong injects each anomaly at each of a server's disk operations, one
-// per run. Each run ends by crashing all servers, which exposes the state of their disks. No
-// acknowledged write may be lost.
-func TestEachDiskOperationCanGoWrong(t *testing.T) {
+// TestDiskFault_AtEachOperationLosesNoAcknowledgedWrite injects each anomaly at each of a server's
+// disk operations, one per run. Each run ends by crashing all servers, which exposes the state of
+// their disks. No acknowledged write may be lost.
+func TestDiskFault_AtEachOperationLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	for _, a := range anomalies {
 		t.Run(a.name, func(t *testing.T) {

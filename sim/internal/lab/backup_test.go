@@ -13,9 +13,9 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// TestABackupOrANewServer checks that restoring a server from a backup loses writes, and that
-// replacing the server does not.
-func TestABackupOrANewServer(t *testing.T) {
+// TestBackup_RestoreLosesWritesButReplacementDoesNot checks that restoring a server from a backup
+// loses writes, and that replacing the server does not.
+func TestBackup_RestoreLosesWritesButReplacementDoesNot(t *testing.T) {
 	text, _ := scenarios.Read("old-backup")
 	faults, _, _ := strings.Cut(string(text), "[expect]")
 	replaced := strings.Replace(faults, "at = \"300ms\"\ndo = \"revert_disk\"\nnode = \"n2\"\nfor = \"500ms\"",
@@ -31,9 +31,9 @@ func TestABackupOrANewServer(t *testing.T) {
 	}
 }
 
-// TestABackupWithSnapshots checks that the verdict reports lost writes even if they were compacted
-// into a snapshot.
-func TestABackupWithSnapshots(t *testing.T) {
+// TestBackup_VerdictReportsCompactedLostWrites checks that the verdict reports lost writes even if
+// they were compacted into a snapshot.
+func TestBackup_VerdictReportsCompactedLostWrites(t *testing.T) {
 	text, _ := scenarios.Read("old-backup")
 	s := "raft = {snapshot_every = 5, trailing_entries = 0}\n" + string(text)
 	var l Lab
@@ -53,9 +53,10 @@ func TestABackupWithSnapshots(t *testing.T) {
 	}
 }
 
-// TestTheWayAfterABackup checks the hint that is given after a disk is reverted or reinstalled. The
-// hint must suggest a feasible recovery and name any server that can never catch up.
-func TestTheWayAfterABackup(t *testing.T) {
+// TestBackup_HintSuggestsFeasibleRecovery checks the hint that is given after a disk is reverted or
+// reinstalled. The hint must suggest a feasible recovery and name any server that can never catch
+// up.
+func TestBackup_HintSuggestsFeasibleRecovery(t *testing.T) {
 	const (
 		world   = "num_nodes = 3\nworkload = {requests_per_client = 40, think_time = \"20ms\", retry = \"50ms\"}\n"
 		restore = `{at = "300ms", do = "revert_disk", node = "n3", for = "500ms", as = "restored"},`

@@ -11,9 +11,9 @@ import (
 
 const benchGoldenFile = "../../../testdata/golden/bench.txt"
 
-// TestTheYardstickNeverChanges pins the number of delivered messages and completed requests in
-// bench.toml. Benchmark results are comparable over time only if these stay the same.
-func TestTheYardstickNeverChanges(t *testing.T) {
+// TestBenchScenario_WorkloadNeverChanges pins the number of delivered messages and completed
+// requests in bench.toml. Benchmark results are comparable over time only if these stay the same.
+func TestBenchScenario_WorkloadNeverChanges(t *testing.T) {
 	s := builtIn(t, "bench")
 	l := Lab{Blind: true, Unread: onlyVerdict}
 	var got strings.Builder

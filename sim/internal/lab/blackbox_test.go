@@ -180,7 +180,7 @@ func TestBlackBoxOutput(t *testing.T) {
 }
 
 // No output may mention what a black box does not show. The exports read a trace whose protocol is not registered.
-func TestBlackBoxOutputInventsNothing(t *testing.T) {
+func TestBlackBox_OutputOmitsUnobservableState(t *testing.T) {
 	run := runBox(t, "mute-primary", "")
 	var state strings.Builder
 	moment := new(lab.Lab).RunUntil(run.scenario, 1, lab.AfterInstant(vtime.Time(52*vtime.Millisecond)), nil)
@@ -277,7 +277,7 @@ func TestBlackBoxCoverageAndMetrics(t *testing.T) {
 	}
 }
 
-func TestStuckBlackBoxExplainsItself(t *testing.T) {
+func TestBlackBox_PrintsItsStateWhenStuck(t *testing.T) {
 	got := runBox(t, "mute-primary", deafBug).Printed
 	if len(got) != 1 || got[0].Servers != "n2 n3" ||
 		!slices.Equal(got[0].Lines, []string{"1 goroutine is blocked in receive", "waiting for n1"}) {

@@ -161,9 +161,9 @@ expect.min_answered_ratio = 0`)
 	}
 }
 
-// TestAFailedRunIsAbandoned reinstalls a follower, which violates durability and prevents
+// TestHealing_AbandonsFailedRun reinstalls a follower, which violates durability and prevents
 // convergence.
-func TestAFailedRunIsAbandoned(t *testing.T) {
+func TestHealing_AbandonsFailedRun(t *testing.T) {
 	s := parse(t, "abandoned", `
 num_nodes = 3
 duration = "2s"

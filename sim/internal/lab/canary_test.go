@@ -8,10 +8,10 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestTheCanaryDies runs the canary, a scenario that is meant to fail to show that the checkers
+// TestCanary_Fails runs the canary, a scenario that is meant to fail to show that the checkers
 // work. If syncs falsely report success, a power loss destroys acknowledged data, and every seed
 // must end in a violation. With correct disks, the same power loss must be harmless.
-func TestTheCanaryDies(t *testing.T) {
+func TestCanary_Fails(t *testing.T) {
 	seeds := deeptest.Of(40, 200)
 	lying, honest := builtIn(t, "canary"), builtIn(t, "canary")
 	honest.Cluster.Server.Disk.LieSync = 0

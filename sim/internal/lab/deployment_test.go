@@ -17,9 +17,9 @@ var randomDeployment = []string{
 	`raft.reads = "any"`, `network.give_up = {min = "off", max = "100ms"}`,
 }
 
-// TestStormsBearAnyDeployment checks that raftkv/raft passes every stress scenario with random
-// deployment options.
-func TestStormsBearAnyDeployment(t *testing.T) {
+// TestStressScenarios_PassWithRandomDeployment checks that raftkv/raft passes every stress scenario
+// with random deployment options.
+func TestStressScenarios_PassWithRandomDeployment(t *testing.T) {
 	t.Parallel()
 	l := Lab{Unread: onlyVerdict}
 	for _, name := range append(scenarios.Storms(), "chaos", "membership-storm") {
@@ -36,9 +36,10 @@ func TestStormsBearAnyDeployment(t *testing.T) {
 	}
 }
 
-// TestDeploymentsAreWrittenDown checks that the operator-storm scenario enables each deployment
-// option in some runs but not all. A saved scenario must record which options were enabled.
-func TestDeploymentsAreWrittenDown(t *testing.T) {
+// TestDrawn_RecordsDeploymentOptions checks that the operator-storm scenario enables each
+// deployment option in some runs but not all. A saved scenario must record which options were
+// enabled.
+func TestDrawn_RecordsDeploymentOptions(t *testing.T) {
 	t.Parallel()
 	const runs = 16
 	var l Lab
@@ -68,9 +69,10 @@ func TestDeploymentsAreWrittenDown(t *testing.T) {
 	}
 }
 
-// TestWhatIsNotLeftToChance checks that random deployment options do not override the configured
-// first leader or server roles. It also checks that reads = "random" never selects stale reads.
-func TestWhatIsNotLeftToChance(t *testing.T) {
+// TestRandomDeployment_KeepsConfiguredRoles checks that random deployment options do not override
+// the configured first leader or server roles. It also checks that reads = "random" never selects
+// stale reads.
+func TestRandomDeployment_KeepsConfiguredRoles(t *testing.T) {
 	s := parse(t, "f", `raft = {roles = "random", reads = "random"}
 server = [{name = "n1", priority = 0}, {name = "n3", learner = true}]`)
 	for seed := range uint64(100) {

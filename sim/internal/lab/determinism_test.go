@@ -172,9 +172,9 @@ func TestDeterministicInOtherProcesses(t *testing.T) {
 	}
 }
 
-// TestUsedLabEqualsNewOne checks that a Lab that has run other scenarios and seeds, in any order,
-// produces the same results as a new Lab.
-func TestUsedLabEqualsNewOne(t *testing.T) {
+// TestLab_ReuseAfterOtherRuns checks that a Lab that has run other scenarios and seeds, in any
+// order, produces the same results as a new Lab.
+func TestLab_ReuseAfterOtherRuns(t *testing.T) {
 	t.Parallel()
 	seeds := deeptest.Of(60, 1000)
 	names := sampledNames()

@@ -107,8 +107,9 @@ func TestMessageStormIsAViolation(t *testing.T) {
 	golden.Printf(t, "%s", r.Violation.Message+"\n"+r.Diagnosis)
 }
 
-// TestHeavyLoadIsNoStorm keeps the links of correct implementations busy while nothing can be applied.
-func TestHeavyLoadIsNoStorm(t *testing.T) {
+// TestMessageStorm_NotReportedUnderHeavyLoad keeps the links of correct implementations busy while
+// nothing can be applied.
+func TestMessageStorm_NotReportedUnderHeavyLoad(t *testing.T) {
 	for _, protocol := range []string{"raft", "multipaxos"} {
 		s := parseDiagnosed(t, `protocol = "`+protocol+`"
 num_nodes = 5

@@ -36,10 +36,10 @@ kinds = {power_loss = 1, crash = 1, rot = 1}
 max_down = "any"
 `
 
-// TestUnrestrictedDamageIsExcused checks that violations after silent data loss do not fail the
+// TestSilentDataLoss_DoesNotFailRun checks that violations after silent data loss do not fail the
 // run, because no Raft implementation can tolerate such loss. The message must name the disk as the
 // cause.
-func TestUnrestrictedDamageIsExcused(t *testing.T) {
+func TestSilentDataLoss_DoesNotFailRun(t *testing.T) {
 	seeds := deeptest.Of[uint64](100, 300)
 	s := parse(t, "ruinous", unrestrictedDamage)
 	l := Lab{Unread: withMarks}
@@ -68,10 +68,10 @@ func TestUnrestrictedDamageIsExcused(t *testing.T) {
 	}
 }
 
-// TestACapacityIsEnoughOrStopsServers checks the limit on disk capacity. If the disks are too
-// small, servers repeatedly stop with a disk-full error and liveness is not required. If they are
-// large enough, snapshots keep the write-ahead log within the limit indefinitely.
-func TestACapacityIsEnoughOrStopsServers(t *testing.T) {
+// TestDiskCapacity_StopsServersOnlyIfTooSmall checks the limit on disk capacity. If the disks are
+// too small, servers repeatedly stop with a disk-full error and liveness is not required. If they
+// are large enough, snapshots keep the write-ahead log within the limit indefinitely.
+func TestDiskCapacity_StopsServersOnlyIfTooSmall(t *testing.T) {
 	const text = `
 num_nodes = 3
 num_clients = 3
@@ -107,9 +107,10 @@ retry = "50ms"
 	golden.Printf(t, "%s", little.Excused[0].Message)
 }
 
-// TestAFullDiskInTheCoreIsExcused checks that liveness is not required if a server in the healed
-// majority has a full disk. A full disk on any other server makes no difference.
-func TestAFullDiskInTheCoreIsExcused(t *testing.T) {
+// TestLiveness_NotRequiredWithFullDiskInHealedMajority checks that liveness is not required if a
+// server in the healed majority has a full disk. A full disk on any other server makes no
+// difference.
+func TestLiveness_NotRequiredWithFullDiskInHealedMajority(t *testing.T) {
 	s := parse(t, "full", `num_nodes = 3
 duration = "2s"
 heal = "core"

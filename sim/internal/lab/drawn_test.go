@@ -15,9 +15,9 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// TestWhatIsDrawnIsWrittenDown checks that the scenario from Lab.Drawn reproduces the run after a
+// TestDrawn_ReproducesChaosRun checks that the scenario from Lab.Drawn reproduces the run after a
 // round trip through TOML.
-func TestWhatIsDrawnIsWrittenDown(t *testing.T) {
+func TestDrawn_ReproducesChaosRun(t *testing.T) {
 	t.Parallel()
 	s := builtIn(t, "chaos")
 	count := deeptest.Of[uint64](5, 40)
@@ -48,10 +48,10 @@ func TestWhatIsDrawnIsWrittenDown(t *testing.T) {
 	}
 }
 
-// TestDrawnJoinersAreWrittenDown checks that a nemesis reserves a server ID for each of the
+// TestDrawn_ReproducesAddedServers checks that a nemesis reserves a server ID for each of the
 // scenario's add_node faults, however many servers it adds itself. The run must stay the same when
 // the generated faults are listed explicitly.
-func TestDrawnJoinersAreWrittenDown(t *testing.T) {
+func TestDrawn_ReproducesAddedServers(t *testing.T) {
 	t.Parallel()
 	text := "duration = \"5s\"\n[workload]\nrequests_per_client = 1000\n" +
 		"[nemesis]\nevery = \"20ms\"\nkinds = {replace_node = 1}\n" +
@@ -71,9 +71,9 @@ func TestDrawnJoinersAreWrittenDown(t *testing.T) {
 	}
 }
 
-// TestWhatIsDrawnInAnyWorldIsWrittenDown is like TestWhatIsDrawnIsWrittenDown, for generated
+// TestDrawn_ReproducesGeneratedRun is like TestDrawn_ReproducesChaosRun, for generated
 // scenarios with a nemesis.
-func TestWhatIsDrawnInAnyWorldIsWrittenDown(t *testing.T) {
+func TestDrawn_ReproducesGeneratedRun(t *testing.T) {
 	t.Parallel()
 	var l Lab
 	faults, aimed := 0, 0
@@ -106,18 +106,18 @@ func TestWhatIsDrawnInAnyWorldIsWrittenDown(t *testing.T) {
 	}
 }
 
-// TestNothingDrawnIsTheSame checks that Lab.Drawn returns its argument if the scenario has no
-// random choices.
-func TestNothingDrawnIsTheSame(t *testing.T) {
+// TestDrawn_ReturnsScenarioWithoutRandomChoices checks that Lab.Drawn returns its argument if the
+// scenario has no random choices.
+func TestDrawn_ReturnsScenarioWithoutRandomChoices(t *testing.T) {
 	s := builtIn(t, "partition")
 	if drawn := new(Lab).Drawn(s, 1); drawn != s {
 		t.Error("partition was drawn anew")
 	}
 }
 
-// TestTheMostThatIsDrawnIsReadAgain runs a nemesis up to its limit on the number of faults. The
+// TestDrawn_ReproducesRunAtNemesisLimit runs a nemesis up to its limit on the number of faults. The
 // verdict must report the limit, and the saved scenario must still parse and reproduce the run.
-func TestTheMostThatIsDrawnIsReadAgain(t *testing.T) {
+func TestDrawn_ReproducesRunAtNemesisLimit(t *testing.T) {
 	s, err := scenario.Parse("fast.toml", []byte("num_nodes = 3\nduration = '21s'\n"+
 		"[workload]\nrequests_per_client = 100000\n"+
 		"[nemesis]\nevery = '2ms'\nlasts = '5ms'\nmax_down = 'any'\nkinds = {crash = 1, loss = 1}\n"))
@@ -145,18 +145,18 @@ func TestTheMostThatIsDrawnIsReadAgain(t *testing.T) {
 	}
 }
 
-// TestALossThatASnapshotStandsFor is a regression test. A server that lost an uncommitted entry
+// TestRepair_SnapshotCoversLostEntry is a regression test. A server that lost an uncommitted entry
 // counts as repaired once a snapshot covers the committed entries.
-func TestALossThatASnapshotStandsFor(t *testing.T) {
+func TestRepair_SnapshotCoversLostEntry(t *testing.T) {
 	if r := new(Lab).Run(builtIn(t, "chaos"), 319178, nil); r.Violation != nil {
 		t.Error(r.Violation)
 	}
 }
 
-// TestWhatHealsIsEnough is a regression test. The healed servers must form a quorum in the
-// configuration of every server. That includes a server that was down when the cluster healed and
-// restarts with an older configuration.
-func TestWhatHealsIsEnough(t *testing.T) {
+// TestHeal_FormsQuorumInEveryConfiguration is a regression test. The healed servers must form a
+// quorum in the configuration of every server. That includes a server that was down when the
+// cluster healed and restarts with an older configuration.
+func TestHeal_FormsQuorumInEveryConfiguration(t *testing.T) {
 	s := builtIn(t, "chaos")
 	for _, seed := range []uint64{151876, 169587} {
 		if r := new(Lab).Run(s, seed, nil); r.Violation != nil {
@@ -165,10 +165,10 @@ func TestWhatHealsIsEnough(t *testing.T) {
 	}
 }
 
-// TestHealNamesWhomItHeals checks that an explicit heal list heals only the listed servers, unless
-// more are needed for a majority. The list may name servers that join during the run. Listed
-// servers that never join are ignored.
-func TestHealNamesWhomItHeals(t *testing.T) {
+// TestHeal_OnlyListedServersUnlessMajorityNeedsMore checks that an explicit heal list heals only
+// the listed servers, unless more are needed for a majority. The list may name servers that join
+// during the run. Listed servers that never join are ignored.
+func TestHeal_OnlyListedServersUnlessMajorityNeedsMore(t *testing.T) {
 	const text = `num_nodes = 3
 duration = "2s"
 heal = [%s]
@@ -203,9 +203,9 @@ func TestDrawnOnAZeroLab(t *testing.T) {
 	}
 }
 
-// TestEmptyDrawsAreWrittenDown uses a nemesis that finds no target, because a further crash would
-// cost the majority. It still keeps until_leader from ending the run.
-func TestEmptyDrawsAreWrittenDown(t *testing.T) {
+// TestDrawn_ReproducesNemesisWithoutTarget uses a nemesis that finds no target, because a further
+// crash would cost the majority. It still keeps until_leader from ending the run.
+func TestDrawn_ReproducesNemesisWithoutTarget(t *testing.T) {
 	for _, stop := range []string{"", `nemesis.stop = "2s"`} {
 		s := parse(t, "empty", `num_nodes = 3
 			num_clients = 0

@@ -48,10 +48,10 @@ func failovers(t *testing.T, seed uint64, crashes int) []failover {
 	return all
 }
 
-// TestEveryFailoverIsLikeTheFirst checks that an election does not bias the next one. First and
-// later failovers must take equally long, and all servers, including the previous leader, must win
-// equally often. The tolerances are four standard deviations.
-func TestEveryFailoverIsLikeTheFirst(t *testing.T) {
+// TestFailover_NotBiasedByPreviousElection checks that an election does not bias the next one.
+// First and later failovers must take equally long, and all servers, including the previous leader,
+// must win equally often. The tolerances are four standard deviations.
+func TestFailover_NotBiasedByPreviousElection(t *testing.T) {
 	t.Parallel()
 	const crashes, survivors, servers = 10, 4, 5
 	runs := deeptest.Of(50, 200)
@@ -126,9 +126,9 @@ func above(durations []vtime.Duration, limit vtime.Duration) (n int) {
 
 func inMs(d vtime.Duration) float64 { return float64(d) / float64(vtime.Millisecond) }
 
-// TestAServerStartsAgainWithPreVote checks that a server uses PreVote after, but not before, a
+// TestRestart_EnablesPreVote checks that a server uses PreVote after, but not before, a
 // restart with pre_vote = true.
-func TestAServerStartsAgainWithPreVote(t *testing.T) {
+func TestRestart_EnablesPreVote(t *testing.T) {
 	s := fixedTiming(t, 1, `{at = "200ms", do = "isolate", node = "n3", for = "600ms"},
 		{at = "1s", do = "crash", node = "n3", for = "200ms", pre_vote = true},
 		{at = "2s", do = "isolate", node = "n3", for = "600ms"}`, "")

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/record"
 )
 
-func TestPanicHidesWhatTheRunNeverReached(t *testing.T) {
+func TestVerdict_OmitsUnreachedFaultsAndExpectationsAfterPanic(t *testing.T) {
 	for _, test := range []struct {
 		status lab.Status
 		ending record.Ending

@@ -107,7 +107,7 @@ func TestFaultRecordsNameClients(t *testing.T) {
 	}
 }
 
-func TestARefusalDoesNotCrossACut(t *testing.T) {
+func TestRefusedConnection_DoesNotCrossCutLink(t *testing.T) {
 	const crash = `at = "500ms", do = "crash", node = "n2", for = "3s"`
 	for _, test := range []struct{ cut, want string }{
 		{`at = "500ms", link = {from = "n3", to = "c1"}`, "c1 ok 1.041s"},
@@ -121,7 +121,7 @@ func TestARefusalDoesNotCrossACut(t *testing.T) {
 	}
 }
 
-func TestACrashedClientOpensANewSession(t *testing.T) {
+func TestClientCrash_OpensNewSession(t *testing.T) {
 	// The session opens from 1s to 1.021s, and the append is open until 1.042s.
 	for at, want := range map[string]string{"1010ms": "b", "1030ms": "ab"} {
 		crash := faults(`do = "crash", node = "c1", for = "1s", at = "` + at + `"`)
@@ -138,7 +138,7 @@ func TestACrashedClientOpensANewSession(t *testing.T) {
 	}
 }
 
-func TestACrashedClientKeepsItsQueueForTheRestart(t *testing.T) {
+func TestClientCrash_KeepsQueuedRequests(t *testing.T) {
 	const load = "num_clients = 1\nworkload = {arrivals = {rate = 1000}, lanes_max = 2, requests_per_client = 50}\n"
 	file := clientBase + load + faults(`at = "100ms", do = "crash", node = "c1", for = "1s"`)
 	all, result := recordsOf(t, file, 1, record.Invoked)
@@ -206,7 +206,7 @@ func TestRetriesWithoutASession(t *testing.T) {
 	}
 }
 
-func TestARuleCanNameARequest(t *testing.T) {
+func TestMessageRule_MatchesRequestType(t *testing.T) {
 	const toC1, toN1 = `link = {from = "n1", to = "c1"}, `, `link = {from = "c1", to = "n1"}, `
 	// Request 1 opens the session, request 2 is the get, and requests 3 and 4 are the appends.
 	for rule, want := range map[string]uint32{

@@ -60,10 +60,10 @@ func TestSlowDisksTakeLonger(t *testing.T) {
 	}
 }
 
-// TestAStalledStoreStandsStill checks that a leader with a stalled state machine stays leader and
-// commits entries, which its followers apply. In every read mode, the leader neither applies
-// entries nor responds until the stall ends, and then it responds at once.
-func TestAStalledStoreStandsStill(t *testing.T) {
+// TestStallStore_LeaderCommitsButDoesNotApply checks that a leader with a stalled state machine
+// stays leader and commits entries, which its followers apply. In every read mode, the leader
+// neither applies entries nor responds until the stall ends, and then it responds at once.
+func TestStallStore_LeaderCommitsButDoesNotApply(t *testing.T) {
 	for _, reads := range []server.Reads{server.ReadLog, server.ReadIndex, server.ReadLease} {
 		s := fixedTiming(t, 2, `{at = "1s", do = "stall_store", node = "n1", for = "1s"}`, "")
 		s.Cluster.Server.Reads = reads
@@ -90,9 +90,9 @@ func TestAStalledStoreStandsStill(t *testing.T) {
 	}
 }
 
-// TestAStalledStoreHoldsNoRefusals checks that a leader rejects unconfirmed reads when it steps
-// down, even if earlier reads are waiting for its stalled state machine.
-func TestAStalledStoreHoldsNoRefusals(t *testing.T) {
+// TestStallStore_DeposedLeaderRejectsUnconfirmedReads checks that a leader rejects unconfirmed
+// reads when it steps down, even if earlier reads are waiting for its stalled state machine.
+func TestStallStore_DeposedLeaderRejectsUnconfirmedReads(t *testing.T) {
 	s := fixedTiming(t, 5, `{at = "1s", do = "stall_store", node = "n1", for = "1s"},
 		{at = "1100ms", do = "isolate", node = "n1", for = "700ms"}`, "")
 	s.Cluster.Server.Reads = server.ReadIndex
@@ -116,10 +116,10 @@ func TestAStalledStoreHoldsNoRefusals(t *testing.T) {
 	}
 }
 
-// TestAStalledDiskStandsStill checks that no write becomes durable during a disk stall, and that
-// all waiting writes do when it ends. Meanwhile the server stays leader and commits the entries
-// that its followers have persisted.
-func TestAStalledDiskStandsStill(t *testing.T) {
+// TestStallDisk_DelaysSyncsUntilItEnds checks that no write becomes durable during a disk stall,
+// and that all waiting writes do when it ends. Meanwhile the server stays leader and commits the
+// entries that its followers have persisted.
+func TestStallDisk_DelaysSyncsUntilItEnds(t *testing.T) {
 	s := fixedTiming(t, 2, `{at = "1s", do = "stall_disk", node = "n1", for = "1s"}`, "")
 	for seed := range uint64(20) {
 		all := recordRun(t, s, seed)
@@ -183,9 +183,9 @@ func (a recordedRun) disks(restarted func(id raft.ServerID, at int, durable disk
 	}
 }
 
-// TestACrashDuringAStallLosesWhatWaits checks that a crash loses the writes that were waiting for a
-// stalled disk, and that the stall continues after the restart.
-func TestACrashDuringAStallLosesWhatWaits(t *testing.T) {
+// TestCrash_DuringDiskStallLosesPendingWrites checks that a crash loses the writes that were
+// waiting for a stalled disk, and that the stall continues after the restart.
+func TestCrash_DuringDiskStallLosesPendingWrites(t *testing.T) {
 	s := fixedTiming(t, 2, `{at = "1s", do = "stall_disk", node = "n1", for = "1s"},
 		{at = "1500ms", do = "crash", node = "n1", for = "100ms"}`, "")
 	for seed := range uint64(20) {
@@ -210,9 +210,9 @@ func TestACrashDuringAStallLosesWhatWaits(t *testing.T) {
 	}
 }
 
-// TestALossOfPowerSparesWhatIsDurable crashes all servers in one event. It checks that each
+// TestCrash_OfAllServersKeepsDurableState crashes all servers in one event. It checks that each
 // restarts with its durable state but without its unsynced writes, and that the cluster recovers.
-func TestALossOfPowerSparesWhatIsDurable(t *testing.T) {
+func TestCrash_OfAllServersKeepsDurableState(t *testing.T) {
 	lost := 0
 	for seed := range deeptest.Of[uint64](10, 30) {
 		fault := fmt.Sprintf(
@@ -240,9 +240,9 @@ func TestALossOfPowerSparesWhatIsDurable(t *testing.T) {
 	}
 }
 
-// TestACrashBetweenAWriteAndItsSync checks, for each write in turn, that a crash before the sync
+// TestCrash_BeforeSyncLosesWrite checks, for each write in turn, that a crash before the sync
 // loses the write.
-func TestACrashBetweenAWriteAndItsSync(t *testing.T) {
+func TestCrash_BeforeSyncLosesWrite(t *testing.T) {
 	for nth := 1; nth <= deeptest.Of(12, 40); nth++ {
 		s := fixedTiming(t, 2,
 			fmt.Sprintf(`{when = "written n2 #%d", do = "crash", node = "n2", for = "50ms"}`, nth), "")
@@ -264,9 +264,9 @@ func TestACrashBetweenAWriteAndItsSync(t *testing.T) {
 	}
 }
 
-// TestACrashBetweenASyncAndWhatWaitedForIt checks that a crash right after a sync drops the
+// TestCrash_AfterSyncDropsHeldMessages checks that a crash right after a sync drops the
 // messages that were waiting for it, although the data is durable.
-func TestACrashBetweenASyncAndWhatWaitedForIt(t *testing.T) {
+func TestCrash_AfterSyncDropsHeldMessages(t *testing.T) {
 	unsent := 0
 	for nth := 1; nth <= deeptest.Of(12, 40); nth++ {
 		fault := fmt.Sprintf(`{when = "persisted n2 #%d", do = "crash", node = "n2", for = "50ms"}`, nth)

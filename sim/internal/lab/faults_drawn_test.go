@@ -32,9 +32,9 @@ func faultRecordsOf(t *testing.T, text string, seed uint64) (faults []record.Rec
 	return faults, all
 }
 
-// TestTimesOfFaultsAreDrawn checks that a fault's start time varies with the seed and is uniform
-// within its range.
-func TestTimesOfFaultsAreDrawn(t *testing.T) {
+// TestRandomFault_StartTimeIsUniform checks that a fault's start time varies with the seed and is
+// uniform within its range.
+func TestRandomFault_StartTimeIsUniform(t *testing.T) {
 	runs := deeptest.Of(100, 400)
 	early := 0
 	seen := map[vtime.Time]bool{}
@@ -54,9 +54,9 @@ func TestTimesOfFaultsAreDrawn(t *testing.T) {
 	}
 }
 
-// TestADrawnFaultMovesNoOther checks that adding a random fault changes neither an earlier fault
-// nor any record before the new fault starts.
-func TestADrawnFaultMovesNoOther(t *testing.T) {
+// TestRandomFault_DoesNotChangeEarlierRecords checks that adding a random fault changes neither an
+// earlier fault nor any record before the new fault starts.
+func TestRandomFault_DoesNotChangeEarlierRecords(t *testing.T) {
 	const third = "[[fault]]\nat = \"400ms..500ms\"\ndo = \"crash\"\nnode = \"random\"\nfor = \"1ms..50ms\"\n"
 	const load = "[workload]\nrequests_per_client = 100\n"
 	for seed := range deeptest.Of[uint64](5, 20) {
@@ -72,9 +72,9 @@ func TestADrawnFaultMovesNoOther(t *testing.T) {
 	}
 }
 
-// TestDrawnTimesAreWrittenDown checks that a saved scenario contains the sampled fault times and
-// reproduces the run.
-func TestDrawnTimesAreWrittenDown(t *testing.T) {
+// TestDrawn_RecordsSampledFaultTimes checks that a saved scenario contains the sampled fault times
+// and reproduces the run.
+func TestDrawn_RecordsSampledFaultTimes(t *testing.T) {
 	s := parse(t, "drawn", pauses)
 	var l Lab
 	for seed := range uint64(20) {

@@ -9,10 +9,10 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestWhenFaultsEnd checks that a fault that is not instantaneous has exactly one FaultEnded
-// record, emitted when its last effect ends. Other faults can wait for that record with "after" or
-// when = "fault_ended", and must start at the same time.
-func TestWhenFaultsEnd(t *testing.T) {
+// TestFaultEnded_RecordedWhenLastEffectEnds checks that a fault that is not instantaneous has
+// exactly one FaultEnded record, emitted when its last effect ends. Other faults can wait for that
+// record with "after" or when = "fault_ended", and must start at the same time.
+func TestFaultEnded_RecordedWhenLastEffectEnds(t *testing.T) {
 	const atOnce, never = 0, -1
 	for _, test := range []struct {
 		first, then string
@@ -74,9 +74,9 @@ func TestWhenFaultsEnd(t *testing.T) {
 	}
 }
 
-// TestAVerdictHasTheFaultsOfItsState checks that Result.Faults lists the faults that were active
-// right after the event that caused the violation.
-func TestAVerdictHasTheFaultsOfItsState(t *testing.T) {
+// TestResult_ListsFaultsActiveAtViolation checks that Result.Faults lists the faults that were
+// active right after the event that caused the violation.
+func TestResult_ListsFaultsActiveAtViolation(t *testing.T) {
 	s := builtIn(t, "lease-drift")
 	some := 0
 	for seed := range uint64(20) {

@@ -83,10 +83,10 @@ func linkRuns(t *testing.T, fault string, check func(seed uint64, l *sentMessage
 	}
 }
 
-// TestLinksFareAsFaultsSay checks that a link fault delays, drops, or duplicates the specified
-// fraction of messages on the selected links while it is active. All other messages must arrive
-// once and on time.
-func TestLinksFareAsFaultsSay(t *testing.T) {
+// TestLinkFault_AffectsConfiguredFractionOfMessages checks that a link fault delays, drops, or
+// duplicates the specified fraction of messages on the selected links while it is active. All other
+// messages must arrive once and on time.
+func TestLinkFault_AffectsConfiguredFractionOfMessages(t *testing.T) {
 	t.Parallel()
 	for i, v := range linkVerbs {
 		for j, shape := range linkSelectors {
@@ -121,9 +121,9 @@ func near(got, want, total int) bool {
 	return 4*d*d <= 36*total
 }
 
-// TestCutsAreOfTheirLinks checks that a cut link drops exactly the messages that are sent or would
-// arrive while it is cut.
-func TestCutsAreOfTheirLinks(t *testing.T) {
+// TestCut_DropsOnlyMessagesOnCutLinks checks that a cut link drops exactly the messages that are
+// sent or would arrive while it is cut.
+func TestCut_DropsOnlyMessagesOnCutLinks(t *testing.T) {
 	parted := func(left, right raft.ServerSet) func(from, to raft.ServerID) bool {
 		return func(from, to raft.ServerID) bool {
 			return left.Has(from) && right.Has(to) || right.Has(from) && left.Has(to)
@@ -168,9 +168,9 @@ func TestCutsAreOfTheirLinks(t *testing.T) {
 	}
 }
 
-// TestClogsLetNothingThroughAndLoseNothing checks that a clog, a fault that holds back the messages
+// TestClog_HoldsMessagesUntilItEnds checks that a clog, a fault that holds back the messages
 // on a link, delivers those messages when it ends.
-func TestClogsLetNothingThroughAndLoseNothing(t *testing.T) {
+func TestClog_HoldsMessagesUntilItEnds(t *testing.T) {
 	for i, shape := range linkSelectors {
 		fault := fmt.Sprintf(`{at = "1s", do = "clog", %s, %s`, shape.text, ends[i%2])
 		waited := 0
@@ -212,9 +212,9 @@ func TestUncloggedMessagesKeepTheirOrder(t *testing.T) {
 	}
 }
 
-// TestHealEndsAllThatIsWrongWithLinks checks that heal ends all link faults but does not restart a
+// TestHeal_EndsLinkFaultsButNotCrashes checks that heal ends all link faults but does not restart a
 // crashed server.
-func TestHealEndsAllThatIsWrongWithLinks(t *testing.T) {
+func TestHeal_EndsLinkFaultsButNotCrashes(t *testing.T) {
 	broken := []string{
 		`"isolate", node = "n2"`, `"cut", link = {from = "n1", to = "n3"}`,
 		`"partition", groups = [["n4"]]`, `"slow_link", node = "n1", by = "70ms"`,

@@ -26,9 +26,9 @@ func (a recordedRun) stepTimes(id raft.ServerID) (times []vtime.Time) {
 // slowLeaderCPU is a fault that slows n1's CPU enough for messages, requests, and timers to queue.
 const slowLeaderCPU = `{at = "1s", do = "slow_cpu", node = "n1", by = "4ms", for = "1s"}`
 
-// TestASlowProcessorTakesItsTime checks that the steps of a slow CPU are at least the configured
-// time apart, and that queued messages are not lost.
-func TestASlowProcessorTakesItsTime(t *testing.T) {
+// TestSlowCPU_DelaysStepsWithoutLosingMessages checks that the steps of a slow CPU are at least the
+// configured time apart, and that queued messages are not lost.
+func TestSlowCPU_DelaysStepsWithoutLosingMessages(t *testing.T) {
 	for seed := range uint64(10) {
 		all := recordRun(t, fixedTiming(t, 3, slowLeaderCPU, ""), seed)
 		tight, before := 0, vtime.Time(0)
@@ -105,9 +105,9 @@ func TestOverdueTimersComeFirst(t *testing.T) {
 	}
 }
 
-// TestACrashAtWork checks that a crash aborts a slow step and drops the queued messages, while a
-// pause keeps them queued.
-func TestACrashAtWork(t *testing.T) {
+// TestSlowCPU_CrashDropsQueueButPauseKeepsIt checks that a crash aborts a slow step and drops the
+// queued messages, while a pause keeps them queued.
+func TestSlowCPU_CrashDropsQueueButPauseKeepsIt(t *testing.T) {
 	for _, do := range []string{"crash", "pause"} {
 		dropped := 0
 		for seed := range uint64(10) {
@@ -142,9 +142,9 @@ func TestACrashAtWork(t *testing.T) {
 	}
 }
 
-// TestACrashEndsTheStep checks that a crash cancels the rest of a slow step, so that the restarted
-// server processes its first message without delay.
-func TestACrashEndsTheStep(t *testing.T) {
+// TestSlowCPU_CrashCancelsCurrentStep checks that a crash cancels the rest of a slow step, so that
+// the restarted server processes its first message without delay.
+func TestSlowCPU_CrashCancelsCurrentStep(t *testing.T) {
 	const step = 100 * ms // heartbeats arrive every 50ms, so n2 is always busy
 	for nth := range 10 {
 		begins := vtime.Second + vtime.Duration(nth)*9*ms
@@ -190,9 +190,9 @@ func (a recordedRun) heartbeats(id raft.ServerID) (times []vtime.Time) {
 	return times
 }
 
-// TestClocksRunAsFaultsSay checks that heartbeats are 50ms apart on the leader's own clock, even
-// across the start or end of a clock fault.
-func TestClocksRunAsFaultsSay(t *testing.T) {
+// TestClockDrift_ScalesHeartbeatInterval checks that heartbeats are 50ms apart on the leader's own
+// clock, even across the start or end of a clock fault.
+func TestClockDrift_ScalesHeartbeatInterval(t *testing.T) {
 	for _, test := range []struct {
 		name          string
 		fault, more   string
@@ -227,8 +227,9 @@ func TestClocksRunAsFaultsSay(t *testing.T) {
 	}
 }
 
-// TestElectionTimeoutsDriftToo checks that election timeouts scale with the followers' clock drift.
-func TestElectionTimeoutsDriftToo(t *testing.T) {
+// TestClockDrift_ScalesElectionTimeout checks that election timeouts scale with the followers'
+// clock drift.
+func TestClockDrift_ScalesElectionTimeout(t *testing.T) {
 	waits := func(seed uint64, drift string) vtime.Duration {
 		fault := `{at = "1s", do = "crash", node = "n1"}`
 		const clocks = "[clock]\ndrift = {min = %s, max = %s}\n[[server]]\nname = \"n1\"\ndrift = 0.0"
@@ -256,9 +257,10 @@ func TestElectionTimeoutsDriftToo(t *testing.T) {
 	}
 }
 
-// TestClocksJump checks that a forward jump fires overdue timers immediately and that a backward
-// jump delays timers. CheckQuorum is disabled because a long jump would make the leader step down.
-func TestClocksJump(t *testing.T) {
+// TestClockJump_AdvancesOrDelaysTimers checks that a forward jump fires overdue timers immediately
+// and that a backward jump delays timers. CheckQuorum is disabled because a long jump would make
+// the leader step down.
+func TestClockJump_AdvancesOrDelaysTimers(t *testing.T) {
 	for _, test := range []struct {
 		jump string
 		by   vtime.Duration
@@ -287,9 +289,9 @@ func TestClocksJump(t *testing.T) {
 	}
 }
 
-// TestEachServersClockIsDrawn checks that clock drift is sampled from the range in [clock] and
+// TestClockDrift_SampledFromRange checks that clock drift is sampled from the range in [clock] and
 // varies with the seed.
-func TestEachServersClockIsDrawn(t *testing.T) {
+func TestClockDrift_SampledFromRange(t *testing.T) {
 	s := steady(fixedTiming(t, 0, "", "[clock]\ndrift = {min = -0.02, max = 0.01}"))
 	durations := map[vtime.Duration]bool{}
 	slow := 0
@@ -309,9 +311,9 @@ func TestEachServersClockIsDrawn(t *testing.T) {
 	}
 }
 
-// TestWhatDiffersOnOneServer checks per-server overrides of the sync latency and the election
-// timeout.
-func TestWhatDiffersOnOneServer(t *testing.T) {
+// TestServerOverrides_FsyncAndElectionTimeout checks per-server overrides of the sync latency and
+// the election timeout.
+func TestServerOverrides_FsyncAndElectionTimeout(t *testing.T) {
 	more := `
 [[server]]
 name = "n2"
@@ -336,10 +338,10 @@ election_timeout = {min = "100ms", max = "110ms"}`
 	}
 }
 
-// TestWhoHasLeftIsSwitchedOff checks that a removed server is shut down even if the remove_node
-// fault has already ended. Otherwise a server that never learns of its removal would start
-// elections forever and, without PreVote, depose every leader.
-func TestWhoHasLeftIsSwitchedOff(t *testing.T) {
+// TestRemoveNode_ShutsDownServerAfterFaultEnds checks that a removed server is shut down even if
+// the remove_node fault has already ended. Otherwise a server that never learns of its removal
+// would start elections forever and, without PreVote, depose every leader.
+func TestRemoveNode_ShutsDownServerAfterFaultEnds(t *testing.T) {
 	s := parse(t, "leaver", "num_nodes = 4\nduration = \"10s\"\n"+
 		"[raft]\npre_vote = false\ncheck_quorum = false\n"+
 		"[workload]\nrequests_per_client = 300\nthink_time = \"20ms\"\n"+

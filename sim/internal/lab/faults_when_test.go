@@ -133,10 +133,10 @@ func (a recordedRun) began(number uint64) int {
 	})
 }
 
-// TestFaultsStrikeRightAfterWhatTheyWaitFor checks that a triggered fault starts at the time of its
+// TestTrigger_InjectsFaultRightAfterMatch checks that a triggered fault starts at the time of its
 // trigger, before any pending action. It tries every coverage point as the trigger, both for any
 // subject and for a specific server or client. It tries both first and later occurrences.
-func TestFaultsStrikeRightAfterWhatTheyWaitFor(t *testing.T) {
+func TestTrigger_InjectsFaultRightAfterMatch(t *testing.T) {
 	t.Parallel()
 	injected := map[coverage.Mark]bool{}
 	for i, what := range coverage.All() {
@@ -205,9 +205,9 @@ func (a recordedRun) remainingActions(from int, id raft.ServerID) recordedRun {
 	return rest.withoutTimes()
 }
 
-// TestAFaultElsewhereLeavesTheRestToBeDone checks that a fault on another server does not disturb
-// the remaining actions of a server's step.
-func TestAFaultElsewhereLeavesTheRestToBeDone(t *testing.T) {
+// TestTrigger_FaultOnOtherServerDoesNotInterruptStep checks that a fault on another server does not
+// disturb the remaining actions of a server's step.
+func TestTrigger_FaultOnOtherServerDoesNotInterruptStep(t *testing.T) {
 	remaining := 0
 	for nth := 1; nth <= 60; nth++ {
 		undisturbed := recordRun(t, shortRun(t, ""), uint64(nth))
@@ -225,9 +225,9 @@ func TestAFaultElsewhereLeavesTheRestToBeDone(t *testing.T) {
 	}
 }
 
-// TestAPauseInTheMiddle checks that a server that is paused in the middle of a step performs the
-// remaining actions first when it resumes.
-func TestAPauseInTheMiddle(t *testing.T) {
+// TestPause_MidStepDefersRemainingActions checks that a server that is paused in the middle of a
+// step performs the remaining actions first when it resumes.
+func TestPause_MidStepDefersRemainingActions(t *testing.T) {
 	remaining := 0
 	for nth := 1; nth <= 60; nth++ {
 		undisturbed := recordRun(t, shortRun(t, ""), uint64(nth))
@@ -260,13 +260,13 @@ func TestAPauseInTheMiddle(t *testing.T) {
 	}
 }
 
-// TestFaultsFollowEachOther checks that a fault with "after" starts when its predecessor ends. The
-// predecessor can end in three ways:
+// TestAfter_StartsFaultWhenPredecessorEnds checks that a fault with "after" starts when its
+// predecessor ends. The predecessor can end in three ways:
 //
 //   - Its duration elapses.
 //   - Another fault, such as resume or heal, ends it.
 //   - It ends at once, because it is instantaneous or affects no server.
-func TestFaultsFollowEachOther(t *testing.T) {
+func TestAfter_StartsFaultWhenPredecessorEnds(t *testing.T) {
 	all := recordRun(t, fixedTiming(t, 0, `
 		{at = "500ms", do = "crash", node = "n2", for = "100ms", as = "a"},
 		{after = "a", do = "pause", nodes = ["n3", "n4"], as = "b"},
@@ -293,9 +293,9 @@ func TestFaultsFollowEachOther(t *testing.T) {
 	}
 }
 
-// TestOneOfSeveralComesBack checks that restart and resume affect only their target when the
-// original fault had several targets.
-func TestOneOfSeveralComesBack(t *testing.T) {
+// TestRestartAndResume_AffectOnlyTheirTarget checks that restart and resume affect only their
+// target when the original fault had several targets.
+func TestRestartAndResume_AffectOnlyTheirTarget(t *testing.T) {
 	for _, test := range []struct {
 		do, counterpart string
 		kind            record.Kind
@@ -319,9 +319,9 @@ func TestOneOfSeveralComesBack(t *testing.T) {
 	}
 }
 
-// TestAMajorityIsSpared checks that a fault leaves a majority running if and only if spare_majority
-// is set.
-func TestAMajorityIsSpared(t *testing.T) {
+// TestSpareMajority_LeavesMajorityRunning checks that a fault leaves a majority running if and only
+// if spare_majority is set.
+func TestSpareMajority_LeavesMajorityRunning(t *testing.T) {
 	const down = `{at = "500ms", do = "crash", node = "n4", for = "1s"}, `
 	for _, test := range []struct {
 		before, nodes, spare string
@@ -358,9 +358,9 @@ func TestAMajorityIsSpared(t *testing.T) {
 	}
 }
 
-// TestCandidatesAreStruck checks that the target "candidate" selects a server that is currently a
-// candidate or pre-candidate.
-func TestCandidatesAreStruck(t *testing.T) {
+// TestCandidateTarget_SelectsCurrentCandidate checks that the target "candidate" selects a server
+// that is currently a candidate or pre-candidate.
+func TestCandidateTarget_SelectsCurrentCandidate(t *testing.T) {
 	injected := 0
 	for seed := range uint64(60) {
 		fault := fmt.Sprintf(`{when = "became_candidate #%d", do = "crash", node = "candidate", for = "300ms"},

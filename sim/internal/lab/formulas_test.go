@@ -63,8 +63,9 @@ func TestLittlesLaw(t *testing.T) {
 	expectNear(t, "the number of clients", throughputOf(&r)*(total/4000+0.010), 4, 0.01)
 }
 
-// TestTailOfAMajority checks the p99 of the time until half of the followers have responded.
-func TestTailOfAMajority(t *testing.T) {
+// TestMajorityLatency_P99MatchesFormula checks the p99 of the time until half of the followers have
+// responded.
+func TestMajorityLatency_P99MatchesFormula(t *testing.T) {
 	for _, servers := range []int{3, 5, 9} {
 		n := float64(servers - 1)
 		committed := func(t float64) (sum float64) {

@@ -7,11 +7,11 @@ import (
 	"raftkv/sim/internal/vtime"
 )
 
-// TestLateHeartbeatsShow runs many Raft groups on the same machines. When their heartbeats overload
-// the CPUs, the groups hold many elections and the cluster becomes unavailable. With half as many
-// heartbeats, or with short queues, each group holds only one election (or a few after split
-// votes).
-func TestLateHeartbeatsShow(t *testing.T) {
+// TestScenario_LateHeartbeats runs many Raft groups on the same machines. When their heartbeats
+// overload the CPUs, the groups hold many elections and the cluster becomes unavailable. With half
+// as many heartbeats, or with short queues, each group holds only one election (or a few after
+// split votes).
+func TestScenario_LateHeartbeats(t *testing.T) {
 	var l Lab
 	for seed := uint64(1); seed <= deeptest.Of[uint64](1, 3); seed++ {
 		r := l.Run(builtIn(t, "late-heartbeats"), seed, nil)
@@ -29,9 +29,9 @@ func TestLateHeartbeatsShow(t *testing.T) {
 	}
 }
 
-// TestManyQueuesShow restarts a machine that hosts the leaders of about a third of the Raft groups.
-// Those groups must remain without a leader, unless all groups share a log.
-func TestManyQueuesShow(t *testing.T) {
+// TestScenario_ManyQueues restarts a machine that hosts the leaders of about a third of the Raft
+// groups. Those groups must remain without a leader, unless all groups share a log.
+func TestScenario_ManyQueues(t *testing.T) {
 	t.Parallel()
 	var l Lab
 	if g := l.Run(builtIn(t, "many-queues"), 1, nil).Groups; g.Leaderless < 12_000 || g.Leaderless > 14_000 {
@@ -43,9 +43,9 @@ func TestManyQueuesShow(t *testing.T) {
 	}
 }
 
-// TestGroupsFollowTheMembers checks that the other groups have the same voters as the group that
-// serves the clients.
-func TestGroupsFollowTheMembers(t *testing.T) {
+// TestGroups_FollowMembershipChanges checks that the other groups have the same voters as the group
+// that serves the clients.
+func TestGroups_FollowMembershipChanges(t *testing.T) {
 	const (
 		world    = "groups = {count = 50, one_log = true}\nduration = \"5s\"\nworkload.think_time = \"400ms\"\n"
 		learners = `num_nodes = 5

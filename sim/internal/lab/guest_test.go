@@ -42,10 +42,10 @@ func (w *wrapped) View() guest.View { return guest.ViewOf(&w.Node) }
 
 func (w *wrapped) Holds(m *raft.Message) bool { return !w.Keeps(m.Promise()) }
 
-// TestAGuestHasTheSameRuns checks that raftkv/raft produces identical records natively and as a
-// guest. The test does not randomize serial writes or snapshot files, because with those options
-// the simulator orders a guest's writes more strictly than those of raftkv/raft.
-func TestAGuestHasTheSameRuns(t *testing.T) {
+// TestGuest_WrappedRaftHasSameTraceHash checks that raftkv/raft produces identical records natively
+// and as a guest. The test does not randomize serial writes or snapshot files, because with those
+// options the simulator orders a guest's writes more strictly than those of raftkv/raft.
+func TestGuest_WrappedRaftHasSameTraceHash(t *testing.T) {
 	t.Parallel()
 	l := Lab{Unread: withHash}
 	for _, name := range sampledNames() {
@@ -62,9 +62,9 @@ func TestAGuestHasTheSameRuns(t *testing.T) {
 	}
 }
 
-// TestAVerdictNamesItsGuest checks that a verdict lists a guest's unsupported features and skipped
-// checks.
-func TestAVerdictNamesItsGuest(t *testing.T) {
+// TestVerdict_ListsGuestLimitations checks that a verdict lists a guest's unsupported features and
+// skipped checks.
+func TestVerdict_ListsGuestLimitations(t *testing.T) {
 	s := parse(t, "f", `protocol = "wrapped"`)
 	r := new(Lab).Run(s, 1, nil)
 	off := []string{
@@ -84,9 +84,9 @@ func TestAVerdictNamesItsGuest(t *testing.T) {
 	golden.Printf(t, "%s", verdict)
 }
 
-// TestAGuestDrawsFromTheSeed checks that a guest's random numbers are determined by the seed and
-// differ for each server and each restart.
-func TestAGuestDrawsFromTheSeed(t *testing.T) {
+// TestGuest_RandomNumbersDependOnSeedAndStart checks that a guest's random numbers are determined
+// by the seed and differ for each server and each restart.
+func TestGuest_RandomNumbersDependOnSeedAndStart(t *testing.T) {
 	var drawn []int
 	guest.Register(guest.Protocol{Name: "dice", Start: func(s *guest.Start, out *raft.Output) guest.Guest {
 		drawn = append(drawn, s.Random(math.MaxInt))
@@ -127,9 +127,9 @@ func (k durableCommitGuest) View() guest.View {
 	return v
 }
 
-// TestAGuestAppliesWhatItKnows checks that a guest that restarts with a commit index applies
-// entries before it receives any message.
-func TestAGuestAppliesWhatItKnows(t *testing.T) {
+// TestGuest_AppliesDurableCommitIndexOnRestart checks that a guest that restarts with a commit
+// index applies entries before it receives any message.
+func TestGuest_AppliesDurableCommitIndexOnRestart(t *testing.T) {
 	guest.Register(guest.Protocol{Name: "knowing", Start: func(s *guest.Start, out *raft.Output) guest.Guest {
 		k := durableCommitGuest{startWrapped(s, out).(*wrapped), s.Commit}
 		out.ApplyThrough = s.Commit

@@ -121,10 +121,10 @@ func withRandomSteps(s *scenario.Scenario, seed, event uint64, h *world.Halted, 
 	return s
 }
 
-// TestRandomStepsFailNoRightProtocol adds random manual steps after a random event of each stress
-// scenario. The run must pass, must be unchanged up to that event, and must be reproducible from
-// its saved scenario.
-func TestRandomStepsFailNoRightProtocol(t *testing.T) {
+// TestManualSteps_RandomStepsPassAndReproduce adds random manual steps after a random event of each
+// stress scenario. The run must pass, must be unchanged up to that event, and must be reproducible
+// from its saved scenario.
+func TestManualSteps_RandomStepsPassAndReproduce(t *testing.T) {
 	t.Parallel()
 	seeds := 1
 	if deeptest.Deep {
@@ -168,9 +168,9 @@ func TestRandomStepsFailNoRightProtocol(t *testing.T) {
 	}
 }
 
-// TestHaltedHasWhatAServerIs checks the state that Halt returns. A fully synced disk must hold all
-// writes, and replaying a guest's inputs and random numbers must reproduce its state.
-func TestHaltedHasWhatAServerIs(t *testing.T) {
+// TestHalt_ReturnsCompleteServerState checks the state that Halt returns. A fully synced disk must
+// hold all writes, and replaying a guest's inputs and random numbers must reproduce its state.
+func TestHalt_ReturnsCompleteServerState(t *testing.T) {
 	var l Lab
 	for i, s := range withNemesis(t) {
 		for event := uint64(1); event < 2000; event = 3*event + uint64(i) {
@@ -217,7 +217,7 @@ func replayed(s *scenario.Scenario, c *world.HaltedServer) guest.Guest {
 	return g
 }
 
-func TestAStepThatCannotHappenIsUnmet(t *testing.T) {
+func TestManualSteps_ImpossibleStepFailsExpectation(t *testing.T) {
 	for _, test := range []struct{ steps, key, values string }{
 		{`step = [{do = "restart", node = "n1"}]`, "step", "1 n1"},
 		{`step = [{do = "snapshot", node = "n1"}]`, "step", "1 n1"},
@@ -239,7 +239,7 @@ func TestAStepThatCannotHappenIsUnmet(t *testing.T) {
 	}
 }
 
-func TestTheExampleOfStepsPasses(t *testing.T) {
+func TestManualSteps_DocumentedExamplePasses(t *testing.T) {
 	page, err := os.ReadFile("../../docs/testing/model-checking.md")
 	if err != nil {
 		t.Fatal(err)

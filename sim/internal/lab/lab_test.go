@@ -49,8 +49,9 @@ func parse(t testing.TB, name, text string) *scenario.Scenario {
 	return s
 }
 
-// TestChecksAreThoseOfScenarios checks that a scenario can disable each check by name without affecting the others.
-func TestChecksAreThoseOfScenarios(t *testing.T) {
+// TestChecks_EachCanBeDisabledByName checks that a scenario can disable each check by name without
+// affecting the others.
+func TestChecks_EachCanBeDisabledByName(t *testing.T) {
 	var l Lab
 	for _, c := range check.Checks() {
 		s := parse(t, "off", "[checks]\n"+c.String()+" = false\n")
@@ -63,8 +64,9 @@ func TestChecksAreThoseOfScenarios(t *testing.T) {
 	}
 }
 
-// TestStatus checks the precedence of violations, inconclusive results, and unmet expectations.
-func TestStatus(t *testing.T) {
+// TestStatus_PrecedenceOfOutcomes checks the precedence of violations, inconclusive results, and
+// unmet expectations.
+func TestStatus_PrecedenceOfOutcomes(t *testing.T) {
 	const lossy = "duration = \"2s\"\nsettle = \"off\"\n[network]\nloss = 1.0\n"
 	const stuck = "duration = \"2s\"\n[raft]\nelection_timeout = \"off\"\nfirst_leader = \"none\"\n"
 	var l Lab
@@ -138,8 +140,9 @@ func TestDescribeNamesTheFirstEventThatDiffers(t *testing.T) {
 	describe("4 0.001500 16 n2")
 }
 
-// TestVerifyTellsTheFirstRunOnce checks that Verify passes the records of only one run to the sink.
-func TestVerifyTellsTheFirstRunOnce(t *testing.T) {
+// TestVerify_PassesOnlyOneRunToSink checks that Verify passes the records of only one run to the
+// sink.
+func TestVerify_PassesOnlyOneRunToSink(t *testing.T) {
 	s := builtIn(t, "leader-crash")
 	var seen uint64
 	result, difference := Verify(s, 3, func(*record.Record) { seen++ })
@@ -151,10 +154,10 @@ func TestVerifyTellsTheFirstRunOnce(t *testing.T) {
 	}
 }
 
-// TestAClusterOfOneLosesPower checks that a single server counts its own vote and log entries only
-// once they are durable. Otherwise a crash during a sync would let it become leader twice in one
-// term.
-func TestAClusterOfOneLosesPower(t *testing.T) {
+// TestSingleServer_CrashDuringSyncIsSafe checks that a single server counts its own vote and log
+// entries only once they are durable. Otherwise a crash during a sync would let it become leader
+// twice in one term.
+func TestSingleServer_CrashDuringSyncIsSafe(t *testing.T) {
 	var l Lab
 	for at := 1; at <= 40; at++ {
 		s := parse(t, "alone", fmt.Sprintf(singleServer, at))

@@ -8,10 +8,11 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestLoad checks replication efficiency. Without message loss, each entry must be sent to each
-// follower about once, even if messages are reordered. All requests must complete when the load
-// uses 80% of the bandwidth. With loss, only a few entries may be resent needlessly.
-func TestLoad(t *testing.T) {
+// TestReplication_SendsEachEntryAboutOnce checks replication efficiency. Without message loss, each
+// entry must be sent to each follower about once, even if messages are reordered. All requests must
+// complete when the load uses 80% of the bandwidth. With loss, only a few entries may be resent
+// needlessly.
+func TestReplication_SendsEachEntryAboutOnce(t *testing.T) {
 	t.Parallel()
 	const (
 		cluster  = "num_nodes = 3\nnum_clients = 10\nduration = \"60s\"\n"
@@ -63,9 +64,10 @@ func TestLoad(t *testing.T) {
 	}
 }
 
-// TestHeavyRequestsToWhoIsAway checks that a follower catches up after a restart. While it is down,
-// the leader accumulates a backlog that is too large to resend at once, and then compacts it.
-func TestHeavyRequestsToWhoIsAway(t *testing.T) {
+// TestRestartedFollower_CatchesUpWithLargeBacklog checks that a follower catches up after a
+// restart. While it is down, the leader accumulates a backlog that is too large to resend at once,
+// and then compacts it.
+func TestRestartedFollower_CatchesUpWithLargeBacklog(t *testing.T) {
 	for _, raft := range []string{"", "[raft]\nsnapshot_every = 100\ntrailing_entries = 10\n"} {
 		s := parse(t, "away", "num_nodes = 3\nnum_clients = 3\n"+raft+
 			"[workload]\nrequests_per_client = 200\nvalue_size = \"2KB\"\n"+
@@ -79,9 +81,9 @@ func TestHeavyRequestsToWhoIsAway(t *testing.T) {
 	}
 }
 
-// TestWhoWasAwayIsSentOneSnapshot checks that a restarted follower receives only the newest
-// snapshot, even if the leader started to send an older one.
-func TestWhoWasAwayIsSentOneSnapshot(t *testing.T) {
+// TestRestartedFollower_InstallsOnlyNewestSnapshot checks that a restarted follower receives only
+// the newest snapshot, even if the leader started to send an older one.
+func TestRestartedFollower_InstallsOnlyNewestSnapshot(t *testing.T) {
 	s := parse(t, "away", "num_nodes = 3\nnum_clients = 1\nduration = \"60s\"\n"+
 		"[raft]\nsnapshot_every = 100\ntrailing_entries = 10\n"+
 		"[workload]\nrequests_per_client = 600\n"+

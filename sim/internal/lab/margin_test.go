@@ -13,11 +13,11 @@ import (
 	"raftkv/sim/internal/vtime"
 )
 
-// TestAMarginIsWhatServersCanDo checks that the cluster ends with a leader if and only if its
-// margin (the number of further failures that it tolerates) is at least 0. It tries random
-// combinations of cut links and failed servers. All logs are equal and all disks work; see
+// TestMargin_NonNegativeExactlyWhenClusterHasLeader checks that the cluster ends with a leader if
+// and only if its margin (the number of further failures that it tolerates) is at least 0. It tries
+// random combinations of cut links and failed servers. All logs are equal and all disks work; see
 // tracker.Servers.Margin for the other cases.
-func TestAMarginIsWhatServersCanDo(t *testing.T) {
+func TestMargin_NonNegativeExactlyWhenClusterHasLeader(t *testing.T) {
 	t.Parallel()
 	var l Lab
 	seen := map[int]int{}
@@ -52,9 +52,9 @@ func TestAMarginIsWhatServersCanDo(t *testing.T) {
 	}
 }
 
-// TestMarginInWords checks that a verdict reports fault tolerance only for runs with faults. The
-// verdict must show how long each level of tolerance lasted.
-func TestMarginInWords(t *testing.T) {
+// TestVerdict_ReportsFaultTolerance checks that a verdict reports fault tolerance only for runs
+// with faults. The verdict must show how long each level of tolerance lasted.
+func TestVerdict_ReportsFaultTolerance(t *testing.T) {
 	crash := func(at, lasts, nodes string) string {
 		return fmt.Sprintf("[[fault]]\nat = %q\ndo = \"crash\"\nnodes = [%s]\nfor = %q\n", at, nodes, lasts)
 	}

@@ -85,9 +85,9 @@ const transfers = `fault = [
 		{at = "2500ms", do = "isolate", node = "leader", for = "800ms"},
 		{at = "3500ms", do = "transfer_leader", node = "follower"}]`
 
-// TestSituationsInWords checks that the verdict counts coverage points and that WriteMissing lists
-// the missing essential ones.
-func TestSituationsInWords(t *testing.T) {
+// TestVerdict_CountsCoveragePoints checks that the verdict counts coverage points and that
+// WriteMissing lists the missing essential ones.
+func TestVerdict_CountsCoveragePoints(t *testing.T) {
 	var r Result
 	for _, m := range coverage.Essential() {
 		r.Marks[m] = 2
@@ -212,9 +212,9 @@ workload.script = [
 	}
 }
 
-// TestConditionsNameThoseThatRecordsHave checks that a trigger may name a client or a server only
-// if records of its kind identify one.
-func TestConditionsNameThoseThatRecordsHave(t *testing.T) {
+// TestTrigger_AcceptsOnlySubjectsOfItsRecordKind checks that a trigger may name a client or a
+// server only if records of its kind identify one.
+func TestTrigger_AcceptsOnlySubjectsOfItsRecordKind(t *testing.T) {
 	takes := func(kind record.Kind, target string) bool {
 		_, err := coverage.ParseCondition(kind.String() + " " + target)
 		return err == nil
@@ -236,9 +236,9 @@ func TestConditionsNameThoseThatRecordsHave(t *testing.T) {
 	}
 }
 
-// TestMarksOfMessagesAreThoseOfTheWholeRun compares the coverage counts for duplicated, reordered,
+// TestCoverage_MessageCountsMatchTrace compares the coverage counts for duplicated, reordered,
 // slow, and pre-restart messages with an independent count over the whole trace.
-func TestMarksOfMessagesAreThoseOfTheWholeRun(t *testing.T) {
+func TestCoverage_MessageCountsMatchTrace(t *testing.T) {
 	s := storm(t, 0)
 	var l Lab
 	var all coverage.Counts
@@ -334,10 +334,10 @@ func (a *readTally) observe(r *record.Record) {
 	}
 }
 
-// TestMarksOfReadsAreThoseOfTheWholeRun compares the coverage counts for completed and dropped
+// TestCoverage_ReadCountsMatchTrace compares the coverage counts for completed and dropped
 // reads with an independent count over the whole trace. Lease reads must occur with leases and not
 // with ReadIndex.
-func TestMarksOfReadsAreThoseOfTheWholeRun(t *testing.T) {
+func TestCoverage_ReadCountsMatchTrace(t *testing.T) {
 	var l Lab
 	var dropped, rounds uint64
 	var leases [3]uint64
@@ -361,8 +361,8 @@ func TestMarksOfReadsAreThoseOfTheWholeRun(t *testing.T) {
 	}
 }
 
-// TestAtLeast checks the expectations at_least and at_most.
-func TestAtLeast(t *testing.T) {
+// TestExpect_AtLeastAndAtMost checks the expectations at_least and at_most.
+func TestExpect_AtLeastAndAtMost(t *testing.T) {
 	for _, test := range []struct{ text, key, values string }{
 		{"at_least = {leader_elected = 1, started = 5}", "", ""},
 		{"at_least = {started = 6, leader_elected = 1}", "expect.at_least.started", "6 5"},

@@ -9,10 +9,10 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// TestALongRunNeedsNoMoreMemory checks that servers, disks, and checkers release the state that
-// they no longer need. A run five times as long must use about the same memory, and every response
-// must still be checked.
-func TestALongRunNeedsNoMoreMemory(t *testing.T) {
+// TestMemory_DoesNotGrowWithRunLength checks that servers, disks, and checkers release the state
+// that they no longer need. A run five times as long must use about the same memory, and every
+// response must still be checked.
+func TestMemory_DoesNotGrowWithRunLength(t *testing.T) {
 	deeptest.Only(t, "the heap needs several minutes of load to level off")
 	if testing.Short() {
 		t.Skip("it simulates some minutes of load")

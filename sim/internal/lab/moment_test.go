@@ -12,9 +12,9 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// TestALabAfterAStopIsANewOne checks that a paused run does not affect the next run in the same
+// TestLab_ReuseAfterStop checks that a paused run does not affect the next run in the same
 // Lab.
-func TestALabAfterAStopIsANewOne(t *testing.T) {
+func TestLab_ReuseAfterStop(t *testing.T) {
 	t.Parallel()
 	var used Lab
 	for seed := range deeptest.Of[uint64](35, 300) {
@@ -35,9 +35,9 @@ func TestALabAfterAStopIsANewOne(t *testing.T) {
 	}
 }
 
-// TestAConvictionIsPartOfTheMoment checks that the state of a paused run (a Moment) includes a
-// violation only after it has been detected.
-func TestAConvictionIsPartOfTheMoment(t *testing.T) {
+// TestRunUntil_ReportsOnlyDetectedViolation checks that the state of a paused run (a Moment)
+// includes a violation only after it has been detected.
+func TestRunUntil_ReportsOnlyDetectedViolation(t *testing.T) {
 	s := parse(t, "lossy", "duration = \"2s\"\nsettle = \"off\"\n[network]\nloss = 1.0\n")
 	before, _ := Until("1999ms")
 	if m := new(Lab).RunUntil(s, 1, before, nil); m.Violation != nil || m.World.Violation != nil {
@@ -62,7 +62,7 @@ func TestAConvictionIsPartOfTheMoment(t *testing.T) {
 	golden.Printf(t, "%s", &text)
 }
 
-func TestUntil(t *testing.T) {
+func TestUntil_ParsesStopTime(t *testing.T) {
 	for _, test := range []struct {
 		text  string
 		at    int64

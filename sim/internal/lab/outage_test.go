@@ -9,10 +9,10 @@ import (
 	"raftkv/sim/internal/vtime"
 )
 
-// TestAMajorityThatCannotAnswer uses various faults to stop two of three servers from storing
-// entries for 4s. The cluster must be unavailable for that long, even if a leader remains. The same
-// fault on one server must cost at most one election.
-func TestAMajorityThatCannotAnswer(t *testing.T) {
+// TestUnavailability_LastsWhileMajorityCannotWrite uses various faults to stop two of three servers
+// from storing entries for 4s. The cluster must be unavailable for that long, even if a leader
+// remains. The same fault on one server must cost at most one election.
+func TestUnavailability_LastsWhileMajorityCannotWrite(t *testing.T) {
 	const text = `num_nodes = 3
 workload = {requests_per_client = 100, think_time = "50ms", timeout = "500ms"}
 [[fault]]

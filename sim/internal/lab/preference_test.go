@@ -22,10 +22,10 @@ func leadersOf(t *testing.T, text string, seed uint64) (leaders []raft.ServerID)
 	return leaders
 }
 
-// TestAFarServerGetsItsPlace checks that a distant high-priority server becomes leader under steady
-// load, although it always lags slightly behind the commit index. It must not become leader if it
-// keeps falling further behind.
-func TestAFarServerGetsItsPlace(t *testing.T) {
+// TestPriority_DistantServerBecomesLeaderUnlessItFallsBehind checks that a distant high-priority
+// server becomes leader under steady load, although it always lags slightly behind the commit
+// index. It must not become leader if it keeps falling further behind.
+func TestPriority_DistantServerBecomesLeaderUnlessItFallsBehind(t *testing.T) {
 	const text = `num_nodes = 3
 regions = {n1 = "us", n2 = "us", n3 = "eu"}
 server = [{name = "n3", priority = 2}]
@@ -42,9 +42,9 @@ election_timeout = "500ms..1s"
 	}
 }
 
-// TestAWitnessLeadsOnlyIfNamed checks that a witness (priority 0) is chosen as first leader or as
-// the target of a transfer only if the scenario names it.
-func TestAWitnessLeadsOnlyIfNamed(t *testing.T) {
+// TestWitness_BecomesLeaderOnlyIfNamed checks that a witness (priority 0) is chosen as first leader
+// or as the target of a transfer only if the scenario names it.
+func TestWitness_BecomesLeaderOnlyIfNamed(t *testing.T) {
 	const cluster = "num_nodes = 3\nworkload = {requests_per_client = 20, think_time = '20ms', retry = '50ms'}\n"
 	const witness = "server = [{name = 'n1', priority = 0}]\n"
 	for text, want := range map[string][]raft.ServerID{

@@ -57,10 +57,10 @@ func saveFailure(t *testing.T, text string, seed uint64) string {
 		path, seed, text)
 }
 
-// TestTheSmallestWorldThatFailsIsLeft runs a deliberately failing property in a child process. It
-// checks that checkScenarios saves the final result of shrinking and logs the command that runs it.
-// The size of that result varies with the first failing input.
-func TestTheSmallestWorldThatFailsIsLeft(t *testing.T) {
+// TestCheckScenarios_SavesMinimalFailingScenario runs a deliberately failing property in a child
+// process. It checks that checkScenarios saves the final result of shrinking and logs the command
+// that runs it. The size of that result varies with the first failing input.
+func TestCheckScenarios_SavesMinimalFailingScenario(t *testing.T) {
 	const child = "RAFTKV_FAIL_ON_PURPOSE"
 	if os.Getenv(child) != "" {
 		servers := func(t *rapid.T) string {

@@ -6,9 +6,9 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 )
 
-// TestSeveralAreReplaced checks that replace_node replaces several servers in sequence, each with a
-// new server that other faults can target.
-func TestSeveralAreReplaced(t *testing.T) {
+// TestReplaceNode_ReplacesSeveralServersInSequence checks that replace_node replaces several
+// servers in sequence, each with a new server that other faults can target.
+func TestReplaceNode_ReplacesSeveralServersInSequence(t *testing.T) {
 	r := new(Lab).Run(parse(t, "f", `num_nodes = 5
 fault = [{at = "500ms", do = "replace_node", nodes = ["n2", "n4"]}, {at = "8s", do = "crash", node = "n7", for = "1ms"}]
 workload = {requests_per_client = 200, think_time = "50ms"}

@@ -12,9 +12,9 @@ import (
 	"raftkv/sim/internal/analysis/check"
 )
 
-// TestAVerdictSaysWhatSpoke checks which violations a verdict describes, and that it lists violated
-// invariants and properties separately.
-func TestAVerdictSaysWhatSpoke(t *testing.T) {
+// TestVerdict_ListsViolationsByCategory checks which violations a verdict describes, and that it
+// lists violated invariants and properties separately.
+func TestVerdict_ListsViolationsByCategory(t *testing.T) {
 	r := Result{
 		Status: Violated, Scenario: "s",
 		Violation: &check.Violation{Check: check.VoteOnce, Event: 7, Message: "so it is"},
@@ -67,9 +67,9 @@ func TestAVerdictSaysWhatSpoke(t *testing.T) {
 	}
 }
 
-// TestRequestsInWords checks that the summary accounts for every request, and counts "key exists"
-// and "key missing" as completed.
-func TestRequestsInWords(t *testing.T) {
+// TestVerdict_AccountsForEveryRequest checks that the summary accounts for every request, and
+// counts "key exists" and "key missing" as completed.
+func TestVerdict_AccountsForEveryRequest(t *testing.T) {
 	for _, test := range []struct {
 		ops    Ops
 		values string
@@ -88,9 +88,9 @@ func TestRequestsInWords(t *testing.T) {
 	}
 }
 
-// TestUnmetInWords checks that the message for an unmet expectation gives both the expected and the
-// actual value.
-func TestUnmetInWords(t *testing.T) {
+// TestExpect_MessageGivesExpectedAndActualValue checks that the message for an unmet expectation
+// gives both the expected and the actual value.
+func TestExpect_MessageGivesExpectedAndActualValue(t *testing.T) {
 	const crash = "[[fault]]\nat = \"50ms\"\ndo = \"crash\"\nnode = \"leader\"\nfor = \"1s\"\n[expect]\n"
 	for _, test := range []struct{ text, key, values string }{
 		{crash + "min_answered_ratio = 1.0", "expect.min_answered_ratio", "ANSWERED 15"},
@@ -121,9 +121,9 @@ func TestUnmetInWords(t *testing.T) {
 	}
 }
 
-// TestAnAnswerNobodyCanExplainIsToldOnce checks that a verdict lists a violation only once if it is
-// both the first violation and visible to clients.
-func TestAnAnswerNobodyCanExplainIsToldOnce(t *testing.T) {
+// TestVerdict_ListsClientVisibleViolationOnce checks that a verdict lists a violation only once if
+// it is both the first violation and visible to clients.
+func TestVerdict_ListsClientVisibleViolationOnce(t *testing.T) {
 	v := check.Violation{Check: check.Linearizability, Event: 9, Message: "no order explains it"}
 	r := Result{Status: Violated, Violation: &v, Violations: []check.Violation{v}}
 	var text strings.Builder

@@ -36,9 +36,9 @@ func builtInWith(t testing.TB, name string, set ...string) *scenario.Scenario {
 	return r.Scenario
 }
 
-// TestScenariosMissTheirSubject checks that each scenario fails if the setting or fault that it
-// demonstrates is removed.
-func TestScenariosMissTheirSubject(t *testing.T) {
+// TestScenarios_FailWithoutTheirFaultOrSetting checks that each scenario fails if the setting or
+// fault that it demonstrates is removed.
+func TestScenarios_FailWithoutTheirFaultOrSetting(t *testing.T) {
 	var l Lab
 	for _, test := range []struct{ name, set string }{
 		{"disruptive-server", "raft.pre_vote=false"},
@@ -68,9 +68,9 @@ func TestScenariosMissTheirSubject(t *testing.T) {
 	}
 }
 
-// TestDisruptiveServerShows checks that n5 starts a pre-vote each time it is isolated. The term
+// TestScenario_DisruptiveServer checks that n5 starts a pre-vote each time it is isolated. The term
 // must never increase, and all requests must complete.
-func TestDisruptiveServerShows(t *testing.T) {
+func TestScenario_DisruptiveServer(t *testing.T) {
 	shows(t, "disruptive-server", func(all recordedRun, r *Result) string {
 		for i := range 5 {
 			from := 500*ms + vtime.Duration(i)*vtime.Second
@@ -90,10 +90,10 @@ func TestDisruptiveServerShows(t *testing.T) {
 	})
 }
 
-// TestDeafServerShows checks that n5 never starts an election while it cannot receive messages.
+// TestScenario_DeafServer checks that n5 never starts an election while it cannot receive messages.
 // When the leader n1 cannot receive, it must step down on its own. Only then may the others elect a
 // leader and serve requests.
-func TestDeafServerShows(t *testing.T) {
+func TestScenario_DeafServer(t *testing.T) {
 	t.Parallel()
 	shows(t, "deaf-server", func(all recordedRun, _ *Result) string {
 		follower, leader := all.during(vtime.Second, 4*vtime.Second), all.during(5*vtime.Second, 8*vtime.Second)
@@ -118,10 +118,10 @@ func TestDeafServerShows(t *testing.T) {
 	})
 }
 
-// TestMixedOptionsShow checks that each server follows its own PreVote and CheckQuorum options.
-// With CheckQuorum, a leader that loses its majority steps down in its own term. Without
+// TestScenario_MixedOptions checks that each server follows its own PreVote and CheckQuorum
+// options. With CheckQuorum, a leader that loses its majority steps down in its own term. Without
 // CheckQuorum, it stays leader until it sees a higher term.
-func TestMixedOptionsShow(t *testing.T) {
+func TestScenario_MixedOptions(t *testing.T) {
 	elections, quit, deposed := [2]int{}, 0, [6]int{}
 	shows(t, "mixed-options", func(all recordedRun, r *Result) string {
 		asked, leads := [6]bool{}, [6]raft.Term{}
@@ -162,9 +162,9 @@ func TestMixedOptionsShow(t *testing.T) {
 	}
 }
 
-// TestStaleReadShows checks that the isolated leader n1 accepts a read but does not answer it. The
-// response would be stale, because another leader has committed a change.
-func TestStaleReadShows(t *testing.T) {
+// TestScenario_StaleRead checks that the isolated leader n1 accepts a read but does not answer it.
+// The response would be stale, because another leader has committed a change.
+func TestScenario_StaleRead(t *testing.T) {
 	shows(t, "stale-read", func(all recordedRun, _ *Result) string {
 		cut := all.during(vtime.Second, 5*vtime.Second)
 		gone := cut.where(func(r *record.Record) bool {
@@ -185,9 +185,9 @@ func TestStaleReadShows(t *testing.T) {
 	})
 }
 
-// TestLeaseDriftShows checks that n1 serves a lease read after another leader has committed a
+// TestScenario_LeaseDrift checks that n1 serves a lease read after another leader has committed a
 // change.
-func TestLeaseDriftShows(t *testing.T) {
+func TestScenario_LeaseDrift(t *testing.T) {
 	shows(t, "lease-drift", func(all recordedRun, r *Result) string {
 		gone := all.at(2).of(record.Answered)
 		stale := all.at(1).of(record.TakenToRead)
@@ -238,9 +238,9 @@ func TestLeasesWithinRho(t *testing.T) {
 	}
 }
 
-// TestTransferUnderLoadShows checks that each leadership transfer completes in less than an
+// TestScenario_TransferUnderLoad checks that each leadership transfer completes in less than an
 // election timeout, and that all requests complete.
-func TestTransferUnderLoadShows(t *testing.T) {
+func TestScenario_TransferUnderLoad(t *testing.T) {
 	t.Parallel()
 	shows(t, "transfer-under-load", func(all recordedRun, r *Result) string {
 		led := all.of(record.BecameLeader)
@@ -258,9 +258,9 @@ func TestTransferUnderLoadShows(t *testing.T) {
 	})
 }
 
-// TestLargeClusterShows checks that when 31 servers, including the leader, crash at once, the other
-// 32 elect a leader and serve requests.
-func TestLargeClusterShows(t *testing.T) {
+// TestScenario_LargeCluster checks that when 31 servers, including the leader, crash at once, the
+// other 32 elect a leader and serve requests.
+func TestScenario_LargeCluster(t *testing.T) {
 	t.Parallel()
 	var all recordedRun
 	forSeeds(t, builtIn(t, "large-cluster"), deeptest.Of[uint64](3, 10), func() (record.Sink, func(*Result) string) {
@@ -314,10 +314,10 @@ func howMany(c *world.Config, byDefault bool, override func(*world.Own) *bool) s
 	return "some"
 }
 
-// TestChaosDrawsEveryMixture checks that the chaos scenario samples every combination of read mode,
-// PreVote, and CheckQuorum, except leases without CheckQuorum. The duplication rate and the
-// in-flight limit must vary too.
-func TestChaosDrawsEveryMixture(t *testing.T) {
+// TestChaos_SamplesEveryOptionCombination checks that the chaos scenario samples every combination
+// of read mode, PreVote, and CheckQuorum, except leases without CheckQuorum. The duplication rate
+// and the in-flight limit must vary too.
+func TestChaos_SamplesEveryOptionCombination(t *testing.T) {
 	s := builtIn(t, "chaos")
 	type mixture struct {
 		reads         server.Reads

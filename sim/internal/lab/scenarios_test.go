@@ -45,9 +45,9 @@ func (a recordedRun) leaderAt(index int) (leader raft.ServerID) {
 	return leader
 }
 
-// TestRollingRestartShows checks that n1 to n5 crash and restart one at a time with their logs
+// TestScenario_RollingRestart checks that n1 to n5 crash and restart one at a time with their logs
 // intact, and that requests complete while each is down.
-func TestRollingRestartShows(t *testing.T) {
+func TestScenario_RollingRestart(t *testing.T) {
 	shows(t, "rolling-restart", func(all recordedRun, _ *Result) string {
 		var down, next raft.ServerID = raft.None, 1
 		answered := 0
@@ -76,9 +76,9 @@ func TestRollingRestartShows(t *testing.T) {
 	})
 }
 
-// TestSplitVoteShows checks that two candidates split the vote in term 1, with two votes each. A
-// later term must have a leader.
-func TestSplitVoteShows(t *testing.T) {
+// TestScenario_SplitVote checks that two candidates split the vote in term 1, with two votes each.
+// A later term must have a leader.
+func TestScenario_SplitVote(t *testing.T) {
 	shows(t, "split-vote", func(all recordedRun, _ *Result) string {
 		votes := map[raft.ServerID]int{}
 		for _, r := range all {
@@ -98,9 +98,9 @@ func TestSplitVoteShows(t *testing.T) {
 	})
 }
 
-// TestSplitBrainShows checks that each isolated leader stays leader but commits nothing, while the
-// others elect a new one. The old leader must step down when the partition heals.
-func TestSplitBrainShows(t *testing.T) {
+// TestScenario_SplitBrain checks that each isolated leader stays leader but commits nothing, while
+// the others elect a new one. The old leader must step down when the partition heals.
+func TestScenario_SplitBrain(t *testing.T) {
 	shows(t, "split-brain", func(all recordedRun, _ *Result) string {
 		for number := uint64(1); number <= 3; number++ {
 			begins := all.began(number)
@@ -132,9 +132,10 @@ func TestSplitBrainShows(t *testing.T) {
 	})
 }
 
-// TestOneWayCutShows checks both directions of a one-way partition. A leader that cannot receive
-// keeps its followers but commits nothing. A leader that cannot send is replaced and steps down.
-func TestOneWayCutShows(t *testing.T) {
+// TestScenario_OneWayCut checks both directions of a one-way partition. A leader that cannot
+// receive keeps its followers but commits nothing. A leader that cannot send is replaced and steps
+// down.
+func TestScenario_OneWayCut(t *testing.T) {
 	shows(t, "one-way-cut", func(all recordedRun, _ *Result) string {
 		deaf, mute := all.during(vtime.Second+20*ms, 3*vtime.Second), all.during(4*vtime.Second, 6*vtime.Second)
 		switch {
@@ -151,9 +152,9 @@ func TestOneWayCutShows(t *testing.T) {
 	})
 }
 
-// TestBridgeShows checks that the two sides communicate only through n3, and that a message from n3
-// deposes the leader.
-func TestBridgeShows(t *testing.T) {
+// TestScenario_Bridge checks that the two sides communicate only through n3, and that a message
+// from n3 deposes the leader.
+func TestScenario_Bridge(t *testing.T) {
 	left, right := raft.SetOf(1, 2), raft.SetOf(4, 5)
 	shows(t, "bridge", func(all recordedRun, _ *Result) string {
 		cut := all.during(500*ms, 4500*ms)
@@ -181,8 +182,8 @@ func TestBridgeShows(t *testing.T) {
 	})
 }
 
-// TestFlakyNetworkShows checks that many messages are lost, duplicated, reordered, and delayed.
-func TestFlakyNetworkShows(t *testing.T) {
+// TestScenario_FlakyNetwork checks that many messages are lost, duplicated, reordered, and delayed.
+func TestScenario_FlakyNetwork(t *testing.T) {
 	t.Parallel()
 	shows(t, "flaky-network", func(all recordedRun, r *Result) string {
 		for _, m := range []coverage.Mark{coverage.MessageLost, coverage.DeliveredTwice, coverage.Overtaken} {
@@ -203,9 +204,9 @@ func TestFlakyNetworkShows(t *testing.T) {
 	})
 }
 
-// TestSwizzleShows checks that nothing commits while the links of three servers are clogged
+// TestScenario_Swizzle checks that nothing commits while the links of three servers are clogged
 // (holding their messages). The held messages must arrive afterward, some about two seconds late.
-func TestSwizzleShows(t *testing.T) {
+func TestScenario_Swizzle(t *testing.T) {
 	shows(t, "swizzle", func(all recordedRun, _ *Result) string {
 		if n := len(all.during(1620*ms, 2400*ms).of(record.Committed)); n > 0 {
 			return fmt.Sprintf("%d commits among two of five", n)
@@ -226,10 +227,10 @@ func TestSwizzleShows(t *testing.T) {
 	})
 }
 
-// TestDiskStallLeaderShows checks that a leader with a stalled disk keeps committing entries that
-// its followers have persisted. A server that crashes during a stall must restart with a shorter
-// log.
-func TestDiskStallLeaderShows(t *testing.T) {
+// TestScenario_DiskStallLeader checks that a leader with a stalled disk keeps committing entries
+// that its followers have persisted. A server that crashes during a stall must restart with a
+// shorter log.
+func TestScenario_DiskStallLeader(t *testing.T) {
 	shows(t, "disk-stall-leader", func(all recordedRun, _ *Result) string {
 		leader := all[all.began(1)].Server
 		stall := all.during(vtime.Second, 3*vtime.Second)
@@ -252,9 +253,9 @@ func TestDiskStallLeaderShows(t *testing.T) {
 	})
 }
 
-// TestSlowDiskShows checks the effect of a slow sync on a leader. If syncs block, the leader goes
-// silent and is replaced. Otherwise it keeps working and stays leader.
-func TestSlowDiskShows(t *testing.T) {
+// TestScenario_SlowDisk checks the effect of a slow sync on a leader. If syncs block, the leader
+// goes silent and is replaced. Otherwise it keeps working and stays leader.
+func TestScenario_SlowDisk(t *testing.T) {
 	for name, waits := range map[string]bool{"slow-disk": true, "slow-disk-unblocked": false} {
 		shows(t, name, func(all recordedRun, _ *Result) string {
 			slow := all.during(vtime.Second, 3*vtime.Second)
@@ -274,9 +275,9 @@ func TestSlowDiskShows(t *testing.T) {
 	}
 }
 
-// TestPowerLossShows checks that all servers crash at once three times and restart with their logs,
-// and that requests complete afterward.
-func TestPowerLossShows(t *testing.T) {
+// TestScenario_PowerLoss checks that all servers crash at once three times and restart with their
+// logs, and that requests complete afterward.
+func TestScenario_PowerLoss(t *testing.T) {
 	shows(t, "power-loss", func(all recordedRun, _ *Result) string {
 		at := map[uint64]int{}
 		back, answered := 0, [4]int{}
@@ -304,10 +305,10 @@ func TestPowerLossShows(t *testing.T) {
 	})
 }
 
-// TestClockDriftShows checks that clock faults alone cause leader changes. While its clock is fast,
-// n2 deposes the leader. A leader whose clock is slow or jumps back is replaced, and a follower
-// whose clock jumps forward starts an election immediately.
-func TestClockDriftShows(t *testing.T) {
+// TestScenario_ClockDrift checks that clock faults alone cause leader changes. While its clock is
+// fast, n2 deposes the leader. A leader whose clock is slow or jumps back is replaced, and a
+// follower whose clock jumps forward starts an election immediately.
+func TestScenario_ClockDrift(t *testing.T) {
 	shows(t, "clock-drift", func(all recordedRun, _ *Result) string {
 		jumped := all[all.began(2)]
 		switch {
@@ -328,11 +329,11 @@ func TestClockDriftShows(t *testing.T) {
 	})
 }
 
-// TestWanShows checks that messages take at least the latency between their regions, and at most
-// 1ms within a region. Before the partition, a request takes two round trips: one from the client
-// to n1, and one from n1 to the nearest other region. During the partition, the other regions elect
-// a leader and serve requests.
-func TestWanShows(t *testing.T) {
+// TestScenario_WAN checks that messages take at least the latency between their regions, and at
+// most 1ms within a region. Before the partition, a request takes two round trips: one from the
+// client to n1, and one from n1 to the nearest other region. During the partition, the other
+// regions elect a leader and serve requests.
+func TestScenario_WAN(t *testing.T) {
 	t.Parallel()
 	least := []vtime.Duration{80 * ms, 160 * ms, 220 * ms} // minimum latency for the two clients in each region
 	sum, count := [3]vtime.Duration{}, [3]int{}
@@ -385,9 +386,9 @@ func TestWanShows(t *testing.T) {
 	}
 }
 
-// TestSlowFollowerShows checks that n5 falls behind without delaying requests, and eventually
+// TestScenario_SlowFollower checks that n5 falls behind without delaying requests, and eventually
 // catches up.
-func TestSlowFollowerShows(t *testing.T) {
+func TestScenario_SlowFollower(t *testing.T) {
 	shows(t, "slow-follower", func(all recordedRun, _ *Result) string {
 		var committed, has, most, applied raft.Index
 		var began [4]vtime.Time
@@ -413,9 +414,9 @@ func TestSlowFollowerShows(t *testing.T) {
 	})
 }
 
-// TestEvenClusterShows checks that, during a 2-2 partition, no leader is elected and no entry
+// TestScenario_EvenCluster checks that, during a 2-2 partition, no leader is elected and no entry
 // commits after the in-flight messages have arrived.
-func TestEvenClusterShows(t *testing.T) {
+func TestScenario_EvenCluster(t *testing.T) {
 	t.Parallel()
 	served := 0
 	shows(t, "even-cluster", func(all recordedRun, _ *Result) string {
@@ -435,10 +436,10 @@ func TestEvenClusterShows(t *testing.T) {
 	}
 }
 
-// TestChaosIsWorthItsName checks that the chaos scenario does enough work. Every run must reach a
-// minimum duration and number of requests. The median run must reach a minimum number of messages,
-// faults, and elections.
-func TestChaosIsWorthItsName(t *testing.T) {
+// TestChaos_HasEnoughLoadFaultsAndElections checks that the chaos scenario does enough work. Every
+// run must reach a minimum duration and number of requests. The median run must reach a minimum
+// number of messages, faults, and elections.
+func TestChaos_HasEnoughLoadFaultsAndElections(t *testing.T) {
 	t.Parallel()
 	seeds := deeptest.Of[uint64](10, 200)
 	var messages, faults, leaders []int

@@ -11,9 +11,9 @@ import (
 	"raftkv/sim/internal/testutil/golden"
 )
 
-// TestWhomFaultsSpare checks that a verdict lists the targets that a scenario's faults skipped,
-// with the reason.
-func TestWhomFaultsSpare(t *testing.T) {
+// TestVerdict_ListsSkippedFaultTargets checks that a verdict lists the targets that a scenario's
+// faults skipped, with the reason.
+func TestVerdict_ListsSkippedFaultTargets(t *testing.T) {
 	const load = "num_nodes = 3\nworkload = {requests_per_client = 40, think_time = \"50ms\"}\nfault = [\n"
 	// want is the number of the fault, followed by the servers that it skips.
 	for _, test := range []struct{ faults, want string }{

@@ -9,9 +9,10 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestStaleAnswersAreAsOldAsAMessageTakes checks that, without faults, staleness is bounded by the
-// message latency, because a leader sends each new commit index to its followers immediately.
-func TestStaleAnswersAreAsOldAsAMessageTakes(t *testing.T) {
+// TestStaleReads_StalenessBoundedByMessageLatency checks that, without faults, staleness is bounded
+// by the message latency, because a leader sends each new commit index to its followers
+// immediately.
+func TestStaleReads_StalenessBoundedByMessageLatency(t *testing.T) {
 	for latency, least := range map[string]vtime.Duration{"5ms": 4 * ms, "20ms": 18 * ms, "40ms": 36 * ms} {
 		s := parse(t, latency, `num_nodes = 3
 raft.reads = "stale"
@@ -33,9 +34,9 @@ expect = {min_answered_ratio = 1.0, max_stale = "`+latency+`"}`)
 	}
 }
 
-// TestReadsAnywhereShows checks that an isolated server serves stale values, and that clients that
-// switch servers see a key revert to an older value.
-func TestReadsAnywhereShows(t *testing.T) {
+// TestScenario_ReadsAnywhere checks that an isolated server serves stale values, and that clients
+// that switch servers see a key revert to an older value.
+func TestScenario_ReadsAnywhere(t *testing.T) {
 	shows(t, "reads-anywhere", func(_ recordedRun, r *Result) string {
 		if s := r.Numbers.Stale; s.P50 != 0 || s.Longest < 400*ms || s.Back == 0 {
 			return fmt.Sprintf("%+v", s)
@@ -67,9 +68,9 @@ fault = [{at = "1s", do = "crash", nodes = ["n1", "n2"], for = "1s"}]`)
 	}
 }
 
-// TestOnlyChangedKeysAreOld checks that a read from an isolated server counts as stale only if its
-// key changed during the isolation. It runs with and without client sessions.
-func TestOnlyChangedKeysAreOld(t *testing.T) {
+// TestStaleReads_StaleOnlyIfKeyChanged checks that a read from an isolated server counts as stale
+// only if its key changed during the isolation. It runs with and without client sessions.
+func TestStaleReads_StaleOnlyIfKeyChanged(t *testing.T) {
 	for _, retry := range []string{"off", "50ms"} {
 		s := parse(t, "keys", `num_nodes = 3
 num_clients = 2
@@ -104,7 +105,7 @@ func TestStaleReadsMaySearchForAHealedServer(t *testing.T) {
 	}
 }
 
-func TestStaleReadsAcceptAReleasedSettle(t *testing.T) {
+func TestStaleReads_ShortSettleOnlyWarns(t *testing.T) {
 	if got := toml.WarningsOf(figureCase(t, "default", "raft.reads=stale", "settle=20s")); len(got) != 1 {
 		t.Errorf("got %v, want one warning", got)
 	}

@@ -37,7 +37,7 @@ type stalling struct {
 // run in parallel.
 var openPrograms int
 
-func TestPrograms(t *testing.T) {
+func TestGuest_ClosedAfterRun(t *testing.T) {
 	before := openPrograms
 	s := builtIn(t, "leader-crash")
 	s.Cluster.Server.Protocol = "stalling"
@@ -130,9 +130,9 @@ func (g *stalling) Answers() []guest.Answer { return g.answers }
 func (g *stalling) Printed() string         { return "" }
 func (g *stalling) Close()                  { openPrograms-- }
 
-// TestDrawnStallsAreWrittenDown checks that random stalls reproduce the run when they are listed as
-// explicit faults.
-func TestDrawnStallsAreWrittenDown(t *testing.T) {
+// TestDrawn_ReproducesRandomStalls checks that random stalls reproduce the run when they are listed
+// as explicit faults.
+func TestDrawn_ReproducesRandomStalls(t *testing.T) {
 	checkStallsAreWrittenDown(t, "every = 50", 1000)
 	checkStallsAreWrittenDown(t, "every = 10, per_line = true", 100)
 }
@@ -170,10 +170,11 @@ max_down="any"
 	}
 }
 
-// TestStallsThatAreSet checks that a stall fault stops only the first thread that reaches its
-// source line. The stall must end by the time the cluster heals. If a stall never happens, the
-// verdict must say why: either the line was never reached or the trigger never occurred.
-func TestStallsThatAreSet(t *testing.T) {
+// TestStall_StopsFirstThreadAtItsLine checks that a stall fault stops only the first thread that
+// reaches its source line. The stall must end by the time the cluster heals. If a stall never
+// happens, the verdict must say why: either the line was never reached or the trigger never
+// occurred.
+func TestStall_StopsFirstThreadAtItsLine(t *testing.T) {
 	s := parse(t, "set", `protocol = "stalling"
 num_nodes = 3
 duration = "2s"

@@ -36,9 +36,9 @@ func (*startingGuest) Step(*raft.Input, *raft.Output)  {}
 func (g *startingGuest) View() guest.View              { return g.view }
 func (g *startingGuest) Entry(i raft.Index) raft.Entry { return g.log[i-1] }
 
-// TestActionsOfStart checks that a guest's writes, messages, and state take effect at its first
-// start and at each restart.
-func TestActionsOfStart(t *testing.T) {
+// TestGuest_OutputOfStartTakesEffect checks that a guest's writes, messages, and state take effect
+// at its first start and at each restart.
+func TestGuest_OutputOfStartTakesEffect(t *testing.T) {
 	s, err := scenario.Parse("start.toml", []byte(`protocol = "acts-in-start"
 num_nodes = 2
 num_clients = 0

@@ -9,9 +9,9 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestALabLooksIntoServers checks that a Lab inspects a server's state after each step unless Blind
-// is set, and that an invalid state is reported as a violation.
-func TestALabLooksIntoServers(t *testing.T) {
+// TestLab_InspectsServerStateUnlessBlind checks that a Lab inspects a server's state after each
+// step unless Blind is set, and that an invalid state is reported as a violation.
+func TestLab_InspectsServerStateUnlessBlind(t *testing.T) {
 	s := builtIn(t, "leader-crash")
 	inspections := func(blind bool) uint64 {
 		l := Lab{Blind: blind}

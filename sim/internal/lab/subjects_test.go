@@ -22,9 +22,9 @@ type part struct{ scenario, text, without string }
 // expectations cannot detect:
 //
 //   - Message duplication in the scenario chaos, because its nemesis also duplicates messages.
-//     TestChaosDrawsEveryMixture covers it.
+//     TestChaos_SamplesEveryOptionCombination covers it.
 //   - The clock faults in the scenario clock-drift, because each one causes too few leader changes.
-//     TestClockDriftShows covers them.
+//     TestScenario_ClockDrift covers them.
 var parts = []part{
 	{"bridge", `["n1", "n2", "n3"], ["n3", "n4", "n5"]`, `["n1", "n2", "n3"], ["n4", "n5"]`},
 	{"bridge", `["n1", "n2", "n3"], ["n3", "n4", "n5"]`, `["n1", "n2"], ["n3", "n4", "n5"]`},
@@ -63,13 +63,13 @@ var parts = []part{
 
 // exemptTables lists the tables whose removal no expectation detects, with the reason.
 var exemptTables = []struct{ scenario, text, why string }{
-	{"clock-drift", "[[fault]]", "TestClockDriftShows looks at what each clock does"},
+	{"clock-drift", "[[fault]]", "TestScenario_ClockDrift looks at what each clock does"},
 	{"bridge", `at = "4400ms"`, "it shows how n1 was deposed, and is no subject itself"},
 	{"no-timers", `when = "timer_fired #2"`, "a trap, into which no run steps"},
 	{"membership-storm", `when = "change_done #2"`, "it makes more of what the nemesis makes too"},
 	{"membership-storm", `when = "change_rolled_back #1"`, "likewise"},
 	{"lease-drift", "[network]", "it makes the instants of the script exact, and is no subject itself"},
-	{"mixed-options", `name = "n3"`, "n3 is not cut off as a leader in every run; TestMixedOptionsShow looks at it"},
+	{"mixed-options", `name = "n3"`, "not every run isolates n3 as leader; TestScenario_MixedOptions covers it"},
 	{"chaos", "[clock]", "the faults make clocks drift by far more"},
 	{"lease-storm", "drift = ", "no mark tells how wrong a clock is; bugs in leases show what that is for"},
 	{"lease-storm", "[network]", "it makes elections quick, and is no subject itself"},
@@ -80,7 +80,7 @@ var exemptTables = []struct{ scenario, text, why string }{
 	{"squall", "[network]", "it makes more of what the nemesis makes too"},
 	{"operator-storm", "[", "all that a right Raft bears, in one place; each has a scenario of its own"},
 	{"learner-storm", "[network]", "it makes elections quick, and is no subject itself"},
-	{"wan", `["eu", "eu"]`, "no message takes it where ap leads; TestWanShows looks at it"},
+	{"wan", `["eu", "eu"]`, "no message takes it where ap leads; TestScenario_WAN looks at it"},
 	{"wan", `["ap", "ap"]`, "there is one server"},
 	{"reads-in-turn", "[network]", "it makes the instants of the script exact, and is no subject itself"},
 	{"reads-in-turn", "[storage]", "it is a trap, into which no run steps: the first read comes early"},
@@ -171,10 +171,11 @@ func misses(l *Lab, s *scenario.Scenario, minSeeds, maxSeeds uint64) (missing st
 	return missing
 }
 
-// TestNoSubjectCanBeTakenOut checks that each built-in scenario's expectations are tight. The
-// complete scenario must pass, and must fail if any fault, clock drift, or link setting is removed.
-// The scenario bench is exempt, because it is a benchmark and TestTheYardstickNeverChanges pins it.
-func TestNoSubjectCanBeTakenOut(t *testing.T) {
+// TestScenarios_ExpectationsDetectEachRemovedPart checks that each built-in scenario's expectations
+// are tight. The complete scenario must pass, and must fail if any fault, clock drift, or link
+// setting is removed. The scenario bench is exempt, because it is a benchmark and
+// TestBenchScenario_WorkloadNeverChanges pins it.
+func TestScenarios_ExpectationsDetectEachRemovedPart(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("it runs each scenario many times")

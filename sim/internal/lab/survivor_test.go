@@ -53,9 +53,9 @@ do = "force_new_cluster"
 node = "random"
 `
 
-// TestNothingElseIsExcusedOfASurvivor applies force_new_cluster with various surviving servers.
+// TestForceNewCluster_ViolatesNoCheck applies force_new_cluster with various surviving servers.
 // Acknowledged writes may be lost, but no check may be violated or inconclusive.
-func TestNothingElseIsExcusedOfASurvivor(t *testing.T) {
+func TestForceNewCluster_ViolatesNoCheck(t *testing.T) {
 	t.Parallel()
 	l := Lab{Thorough: true}
 	for seed := range deeptest.Of[uint64](30, 600) {
@@ -76,9 +76,9 @@ func TestNothingElseIsExcusedOfASurvivor(t *testing.T) {
 	}
 }
 
-// TestWhatASurvivorHasLost checks that the lost writes are exactly the acknowledged puts that are
-// missing from the survivor's store.
-func TestWhatASurvivorHasLost(t *testing.T) {
+// TestForceNewCluster_ReportsLostWrites checks that the lost writes are exactly the acknowledged
+// puts that are missing from the survivor's store.
+func TestForceNewCluster_ReportsLostWrites(t *testing.T) {
 	text, _ := scenarios.Read("lost-majority")
 	s := parse(t, "puts", strings.Replace(string(text), "[workload]",
 		"[workload]\nkeys = {count = 100000}\nmix = {put = 1}", 1))
@@ -123,9 +123,9 @@ func TestWhatASurvivorHasLost(t *testing.T) {
 	}
 }
 
-// TestTwoClusters checks that servers that restart with the old configuration form a second
-// cluster, and that the result reports this as a violation.
-func TestTwoClusters(t *testing.T) {
+// TestForceNewCluster_SecondClusterIsViolation checks that servers that restart with the old
+// configuration form a second cluster, and that the result reports this as a violation.
+func TestForceNewCluster_SecondClusterIsViolation(t *testing.T) {
 	text, _ := scenarios.Read("lost-majority")
 	s := strings.Replace(string(text), "[expect]", `[[fault]]
 at = "5s"
@@ -145,9 +145,10 @@ nodes = ["n1", "n2", "n3", "n5"]
 	golden.Printf(t, "%s", r.Survivors[0])
 }
 
-// TestOneServerGoesOn applies force_new_cluster after several kinds of failure. Each run must pass,
-// and its verdict must name the server that would have been a better choice to recover from.
-func TestOneServerGoesOn(t *testing.T) {
+// TestForceNewCluster_NamesBetterSurvivor applies force_new_cluster after several kinds of failure.
+// Each run must pass, and its verdict must name the server that would have been a better choice to
+// recover from.
+func TestForceNewCluster_NamesBetterSurvivor(t *testing.T) {
 	const (
 		world = `num_nodes = 5
 raft = {first_leader = "n1", pre_vote = false, snapshot_every = 5, trailing_entries = 0}
@@ -187,9 +188,9 @@ func alternativesIn(message string) []string {
 	return values[slices.IndexFunc(values, func(v string) bool { return v[0] == 'n' }):]
 }
 
-// TestWhatOthersWouldHaveLost checks that the loss reported for each alternative survivor equals
-// the loss in a run that recovers from that server.
-func TestWhatOthersWouldHaveLost(t *testing.T) {
+// TestForceNewCluster_ReportsLossOfAlternativeSurvivors checks that the loss reported for each
+// alternative survivor equals the loss in a run that recovers from that server.
+func TestForceNewCluster_ReportsLossOfAlternativeSurvivors(t *testing.T) {
 	const world = `num_nodes = 5
 workload = {requests_per_client = 60, think_time = "20ms", mix = {write = 1}}
 fault = [

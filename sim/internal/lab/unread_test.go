@@ -9,8 +9,8 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// TestWhatIsUnreadChangesNothingElse checks that Lab.Unread does not affect the rest of a result.
-func TestWhatIsUnreadChangesNothingElse(t *testing.T) {
+// TestUnread_DoesNotAffectRestOfResult checks that Lab.Unread does not affect the rest of a result.
+func TestUnread_DoesNotAffectRestOfResult(t *testing.T) {
 	t.Parallel()
 	whole, part := Lab{Blind: true}, Lab{Blind: true, Unread: Unread{Hash: true, Marks: true}}
 	violations := 0

@@ -10,10 +10,10 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// TestAWalkIsTheRun checks that pausing does not change a run. The state at each pause must equal
-// that of a run that pauses only there, and the final result and timeline must equal those of an
-// uninterrupted run.
-func TestAWalkIsTheRun(t *testing.T) {
+// TestWalk_PausingDoesNotChangeRun checks that pausing does not change a run. The state at each
+// pause must equal that of a run that pauses only there, and the final result and timeline must
+// equal those of an uninterrupted run.
+func TestWalk_PausingDoesNotChangeRun(t *testing.T) {
 	for seed := range uint64(20) {
 		s := parse(t, "hostile", fmt.Sprintf(hostile, 1+seed%12, seed%5))
 		options := timeline.Options{Servers: s.Cluster.Servers, Clients: s.Cluster.Clients}

@@ -194,7 +194,7 @@ func (f *recordModel) compareAll(s *inspect.State, duplicates bool) string {
 }
 
 // checkEveryEvent stops the run after each event and compares the State with the records. The
-// repeated stops do not affect the State; TestAWalkIsTheRun checks that.
+// repeated stops do not affect the State; TestWalk_PausingDoesNotChangeRun checks that.
 func checkEveryEvent(t *testing.T, s *scenario.Scenario, seed uint64) {
 	t.Helper()
 	var whole []record.Record
