@@ -37,11 +37,11 @@ func TestHaltReturnsTheSimulatorsState(t *testing.T) {
 				t.Fatalf("%s: %v is %+v, want %+v", protocol, w.ID, g, w)
 			}
 			if g.Node != nil && !reflect.DeepEqual(g.Node, w.Node.Unwrap().(*raft.Node)) {
-				t.Errorf("%v has another node", w.ID)
+				t.Errorf("the halted node of %v differs from the simulator's", w.ID)
 			}
 		}
 		if halted, _, err := new(lab.Lab).Halt(s, seed, 0); halted != nil || err == nil {
-			t.Errorf("%s: halting at event 0 returns %v, %v", protocol, halted, err)
+			t.Errorf("%s: halting at event 0 returned %v, %v; want nil and an error", protocol, halted, err)
 		}
 	}
 }

@@ -54,10 +54,12 @@ func TestDifferentPanicsAreDifferentFailures(t *testing.T) {
 		for seed := uint64(1); seed <= 3; seed++ {
 			r, isSame := l.Run(s, seed, nil), function == "indexesInElection"
 			if id := r.Identity(); !strings.HasSuffix(id, "lab_test."+function) || (id == first.Identity()) != isSame {
-				t.Errorf("%s, seed %d: identity %q; the saved one is %q", function, seed, id, first.Identity())
+				t.Errorf("%s, seed %d: got the identity %q, "+
+					"want that function, and the saved %q only for indexesInElection",
+					function, seed, id, first.Identity())
 			}
 			if c := r.Compare(saved.Saved); (c == nil || c.SameFailure) != isSame {
-				t.Errorf("%s, seed %d: comparison %+v", function, seed, c)
+				t.Errorf("%s, seed %d: got the comparison %+v, want the same failure: %v", function, seed, c, isSame)
 			}
 			if c := r.Compare(released); c != nil && !c.SameFailure {
 				t.Errorf("%s, seed %d: a run that was saved without an identity has another failure", function, seed)

@@ -27,7 +27,8 @@ func TestElectionsWithAStaleServer(t *testing.T) {
 		}
 		for seed := range uint64(20) {
 			if r := l.Run(s.Scenario, seed, nil); r.Status != Pass || len(r.Excused) > 0 {
-				t.Errorf("%s, seed %d: got %v, with the excuses %v", name, seed, r.Status, r.Excused)
+				t.Errorf("%s, seed %d: got %v with the excuses %v, want a pass with none",
+					name, seed, r.Status, r.Excused)
 			}
 		}
 	}
@@ -44,7 +45,8 @@ func TestLateCandidatesDoNotDuel(t *testing.T) {
 		s.Cluster.Server.Disk.Serial = serial
 		for seed := range uint64(100) {
 			if r := l.Run(s.Scenario, seed, nil); r.Status != Pass || len(r.Excused) > 0 {
-				t.Errorf("serial %t, seed %d: got %v, with the excuses %v", serial, seed, r.Status, r.Excused)
+				t.Errorf("serial %t, seed %d: got %v with the excuses %v, want a pass with none",
+					serial, seed, r.Status, r.Excused)
 			}
 		}
 	}

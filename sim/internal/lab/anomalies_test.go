@@ -12,12 +12,12 @@ import (
 // after a disk operation.
 var anomalies = []struct{ name, storage, fault string }{
 	{"the write is lost", "", `do = "lose_write"`},
-	{"it goes to the place of another", "", `do = "misdirect"`},
-	{"something rots, and often that", "", `do = "rot"`},
-	{"the next fails", "", "do = \"disk_full\"\nfor = \"100ms\""},
+	{"the write is misdirected", "", `do = "misdirect"`},
+	{"a bit flips", "", `do = "rot"`},
+	{"the next write fails", "", "do = \"disk_full\"\nfor = \"100ms\""},
 	{"the sync fails", "", "do = \"io_error\"\nfor = \"100ms\""},
-	{"it is torn", "torn = 1.0", "do = \"crash\"\nfor = \"100ms\""},
-	{"it is done, and others are not", "reorder = 1.0", "do = \"crash\"\nfor = \"100ms\""},
+	{"the write is torn", "torn = 1.0", "do = \"crash\"\nfor = \"100ms\""},
+	{"writes are reordered", "reorder = 1.0", "do = \"crash\"\nfor = \"100ms\""},
 }
 
 // operations lists the record kinds of disk operations.
@@ -40,7 +40,7 @@ func TestDiskFault_AtEachOperationLosesNoAcknowledgedWrite(t *testing.T) {
 				}
 			}
 			if injected < 100 {
-				t.Errorf("only %d operations went wrong", injected)
+				t.Errorf("injected a fault at %d disk operations, want at least 100", injected)
 			}
 		})
 	}
@@ -80,7 +80,7 @@ min_answered_ratio = 1.0
 				return injected
 			}
 			if r.Status != Pass {
-				t.Fatalf("%s, %s #%d, seed %d: %s %+v %v",
+				t.Fatalf("%s, %s #%d, seed %d: got %s (%+v %v), want a pass",
 					fault, trigger, nth, seed, r.Status, r.Violation, r.Unmet)
 			}
 		}

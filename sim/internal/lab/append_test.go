@@ -42,7 +42,7 @@ retry = "50ms"
 mix = {append = 2, get = 1}`)
 	history := record.NewTail(math.MaxInt)
 	if r := (&Lab{Thorough: true}).Run(s, 1, history.Observe); r.Status != Pass {
-		t.Fatalf("status %s, violation %v", r.Status, r.Violation)
+		t.Fatalf("got %s with the violation %v, want a pass", r.Status, r.Violation)
 	}
 	appends, longest := map[record.Outcome]int{}, 0
 	for _, o := range history.Operations() {
@@ -53,7 +53,7 @@ mix = {append = 2, get = 1}`)
 	}
 	want := map[record.Outcome]int{record.OK: 2, record.TooLong: max(1, appends[record.TooLong])}
 	if !maps.Equal(appends, want) || longest != 3_000_000 {
-		t.Errorf("appends %v, want %v; the longest read has %d bytes", appends, want, longest)
+		t.Errorf("got the appends %v and a longest read of %d bytes, want %v and 3000000", appends, longest, want)
 	}
 }
 
@@ -101,7 +101,8 @@ func TestStressKeepsAMixWithoutAppends(t *testing.T) {
 			})
 		}
 		if (sent == 0) != (set != nil) {
-			t.Errorf("with the settings %v, clients sent %d appends and cas", set, sent)
+			t.Errorf("with the settings %v, clients sent %d append and cas requests, want some only without settings",
+				set, sent)
 		}
 	}
 }

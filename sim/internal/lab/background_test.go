@@ -33,7 +33,7 @@ func TestBackgroundPoolHidesNoFailure(t *testing.T) {
 		}
 	}
 	if r := runPools(t, "only-background", "expect={min_answered_ratio=0.5}"); r.Status != Pass {
-		t.Errorf("without measured clients: %v %q", r.Status, r.Unmet)
+		t.Errorf("without measured clients: got %v %q, want a pass", r.Status, r.Unmet)
 	}
 }
 
@@ -58,14 +58,14 @@ func TestBackgroundPoolHidesNoShortLoad(t *testing.T) {
 	r := runPools(t, "masked", "workload.stop=2200ms", "workload.pool[0].stop=end", "workload.route=discover",
 		"workload.timeout=100ms")
 	if r.Status != Pass || !r.hasCaveat(shortLoad) {
-		t.Errorf("%v with %v", r.Status, r.Caveats)
+		t.Errorf("got %v with the caveats %v, want a pass with %q", r.Status, r.Caveats, shortLoad)
 	}
 }
 
 func TestStaleReadsDoNotMakeAStuckRunHealthy(t *testing.T) {
 	r := runPools(t, "masked", `fault=[{at="1s",do="crash",nodes=["n1","n2"]}]`, "max_events=6000")
 	if r.Status != Undecided || !r.LacksProgress() {
-		t.Errorf("%v, and needs %d events", r.Status, EventsNeeded(&r))
+		t.Errorf("got %v (%d events needed), want an inconclusive run without progress", r.Status, EventsNeeded(&r))
 	}
 }
 

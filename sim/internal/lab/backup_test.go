@@ -23,10 +23,11 @@ func TestBackup_RestoreLosesWritesButReplacementDoesNot(t *testing.T) {
 	l := Lab{Unread: onlyVerdict}
 	for seed := range deeptest.Of[uint64](10, 50) {
 		if r := l.Run(parse(t, "backup", faults), seed, nil); r.Status != Violated {
-			t.Errorf("seed %d, with a backup: %v", seed, r.Status)
+			t.Errorf("seed %d, with a backup: got %v, want a violation", seed, r.Status)
 		}
 		if r := l.Run(parse(t, "replaced", replaced), seed, nil); r.Status != Pass || r.Ops.Answered() < 170 {
-			t.Errorf("seed %d, with a new server: %v %+v %+v", seed, r.Status, r.Violation, r.Ops)
+			t.Errorf("seed %d, with a new server: got %v %+v with %+v, want a pass with at least 170 responses",
+				seed, r.Status, r.Violation, r.Ops)
 		}
 	}
 }
@@ -45,7 +46,7 @@ func TestBackup_VerdictReportsCompactedLostWrites(t *testing.T) {
 		})
 		verdict := verdictOf(t, &r)
 		if r.Status != Pass || !namesWrite || !strings.Contains(verdict, "replace_node") {
-			t.Errorf("seed %d: %s", seed, verdict)
+			t.Errorf("seed %d: want a pass that names a lost write and replace_node, got\n%s", seed, verdict)
 		}
 		if seed == 0 {
 			golden.Printf(t, "%s", verdict)
@@ -80,11 +81,12 @@ func TestBackup_HintSuggestsFeasibleRecovery(t *testing.T) {
 		// The hint names n3 once for the fault, and again if n3 never catches up.
 		if !strings.Contains(h.Says+h.Add, test.way) || behind != test.behind ||
 			(strings.Count(h.Says, "n3") > 1) != test.behind {
-			t.Errorf("%s: %s", test.faults, h.Says)
+			t.Errorf("%s: got the hint %q and n3 behind = %v, want %q in it and %v",
+				test.faults, h.Says, behind, test.way, test.behind)
 		}
 		golden.Printf(t, "%s\n\t%s %q", test.faults, h.Says, h.Add)
 		if h.Add != "" && new(Lab).Run(parse(t, "backup", text+h.Add), 1, nil).Status != Pass {
-			t.Errorf("%s: no pass with %s", test.faults, h.Add)
+			t.Errorf("%s: the run does not pass with the suggested lines %s", test.faults, h.Add)
 		}
 	}
 }

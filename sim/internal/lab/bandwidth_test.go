@@ -29,19 +29,19 @@ func TestLearnerTakesBandwidthFromWrites(t *testing.T) {
 	with := runFigure(t, "learner.toml").Numbers.Latency
 	without := runFigure(t, "learner.toml", "fault=[]").Numbers.Latency
 	if with.P99 < 2*without.P99 {
-		t.Errorf("the p99 is %v with a learner, and %v without", with.P99, without.P99)
+		t.Errorf("got a p99 of %v with a learner, want at least twice the %v without", with.P99, without.P99)
 	}
 }
 
 func TestRejectedWindowIsSentAgainOnce(t *testing.T) {
 	s := figureCase(t, "rejected-windows.toml")
 	if r := new(Lab).Run(s.Scenario, *s.Seed, nil); r.Status != Pass {
-		t.Errorf("got %v after %d messages", r.Status, r.Messages)
+		t.Errorf("got %v after %d messages, want a pass", r.Status, r.Messages)
 	}
 	s = figureCase(t, "catch-up.toml")
 	for seed := range deeptest.Of[uint64](20, 100) {
 		if r := new(Lab).Run(s.Scenario, seed+1, nil); r.Status != Pass || r.Messages > 9000 {
-			t.Errorf("seed %d: got %v after %d messages", seed+1, r.Status, r.Messages)
+			t.Errorf("seed %d: got %v after %d messages, want a pass after at most 9000", seed+1, r.Status, r.Messages)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestRejectedWindowIsSentAgainOnce(t *testing.T) {
 func TestResendingDoesNotOverloadABusyLink(t *testing.T) {
 	for _, name := range []string{"seldom-late.toml", "busy-ordered.toml"} {
 		if p99 := runFigure(t, name).Numbers.Latency.P99; p99 == 0 || p99 > 700*ms {
-			t.Errorf("%s: the p99 is %v", name, p99)
+			t.Errorf("%s: got a p99 of %v, want more than 0 and at most 700ms", name, p99)
 		}
 	}
 }

@@ -215,7 +215,7 @@ func TestBlackBox_OutputOmitsUnobservableState(t *testing.T) {
 	}
 	n1 := moment.World.Servers[0]
 	if n1.Role != "" || n1.Applied != 2 || len(n1.Files) != 1 || n1.Files[0].Bytes != len("#1 put a=1#2 put b=2") {
-		t.Errorf("the state of n1 is %+v", n1)
+		t.Errorf("got the state %+v for n1, want no role, 2 applied commands, and one file with both", n1)
 	}
 }
 
@@ -262,17 +262,18 @@ func TestBlackBoxCoverageAndMetrics(t *testing.T) {
 		}
 		fields := run.json(t)
 		if run.Status != lab.Pass || fields["margin"] != nil || (fields["elections"] != nil) != (roles == 1) {
-			t.Errorf("%s: status %s, margin %v, elections %v", protocol, run.Status, fields["margin"],
-				fields["elections"])
+			t.Errorf("%s: got status %s, margin %v, and elections %v; "+
+				"want a pass, no margin, and elections only with roles",
+				protocol, run.Status, fields["margin"], fields["elections"])
 		}
 		if gaps := run.Numbers.Leaderless; (len(gaps) > 0) != (roles == 1) {
-			t.Errorf("%s: periods without a leader: %v", protocol, gaps)
+			t.Errorf("%s: got the periods without a leader %v, want some only with roles", protocol, gaps)
 		}
 		var meter cost.Meter
 		meter.Reset()
 		run.play(meter.Observe)
 		if c := meter.Counts(0); c[cost.Entries] != cost.Unknown || (c[cost.Elections] == 1) != (roles == 1) {
-			t.Errorf("%s: counters %v", protocol, c)
+			t.Errorf("%s: got the counters %v, want unknown entries, and one election only with roles", protocol, c)
 		}
 	}
 }
@@ -281,14 +282,14 @@ func TestBlackBox_PrintsItsStateWhenStuck(t *testing.T) {
 	got := runBox(t, "mute-primary", deafBug).Printed
 	if len(got) != 1 || got[0].Servers != "n2 n3" ||
 		!slices.Equal(got[0].Lines, []string{"1 goroutine is blocked in receive", "waiting for n1"}) {
-		t.Errorf("printed %q", got)
+		t.Errorf("got the output %q, want the two lines of Describe, once for n2 and n3", got)
 	}
 }
 
 func TestAssertionName(t *testing.T) {
 	run := runBox(t, "primary", assertBug)
 	if name := run.json(t)["violation"].(map[string]any)["assertion"]; name != "log_gap" {
-		t.Errorf("the JSON names the assertion %v", name)
+		t.Errorf("got the assertion %v in the JSON, want log_gap", name)
 	}
 	path := filepath.Join(t.TempDir(), "saved.toml")
 	if err := os.WriteFile(path, run.Record(run.scenario), 0o666); err != nil {
@@ -326,7 +327,8 @@ func TestBlackBoxFaultsThatCannotApply(t *testing.T) {
 		run := runBox(t, c.protocol, more)
 		pauses := int(run.Marks[coverage.OfKind(record.Paused)])
 		if pauses != c.pauses || len(run.Unapplied) != c.unapplied {
-			t.Errorf("%s: %d pauses; unapplied: %q", c.protocol, pauses, run.Unapplied)
+			t.Errorf("%s: got %d pauses and the unapplied faults %q, want %d and %d",
+				c.protocol, pauses, run.Unapplied, c.pauses, c.unapplied)
 		}
 		golden.Printf(t, "%s\n", strings.Join(run.Unapplied, "\n"))
 	}
@@ -375,7 +377,8 @@ guest.settings.bug = %q`
 		r := new(lab.Lab).Run(s, 1, func(*record.Record) {})
 		stalled := r.Violation != nil && r.Violation.Check.String() == "keeps_committing"
 		if stalled != test.fails || !stalled && r.Status != lab.Pass {
-			t.Errorf("%+v: %v, %+v", test, r.Status, r.Violation)
+			t.Errorf("%+v: got %v with %+v, want keeps_committing violated if it fails, and otherwise a pass",
+				test, r.Status, r.Violation)
 		}
 	}
 }

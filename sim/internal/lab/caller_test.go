@@ -53,10 +53,11 @@ func TestCallerKeysChangeACorrectRun(t *testing.T) {
 		s := parse(t, "key", laggard+line)
 		r := l.Run(s, 1, nil)
 		if r.Status != Pass || (r.Hash != plain.Hash) != changes {
-			t.Errorf("%s: %v, hash %v (plain: %v), violation %+v", line, r.Status, r.Hash, plain.Hash, r.Violation)
+			t.Errorf("%s: got %v (%+v) with hash %v, want a pass; the hash should differ from %v: %v",
+				line, r.Status, r.Violation, r.Hash, plain.Hash, changes)
 		}
 		if again := l.Run(parse(t, "written", string(s.TOML())), 1, nil); again.Hash != r.Hash {
-			t.Errorf("%s: the written scenario has another run", line)
+			t.Errorf("%s: the saved scenario has hash %v, want %v", line, again.Hash, r.Hash)
 		}
 	}
 }
@@ -157,7 +158,9 @@ expect.min_answered_ratio = 0`)
 	}
 	if r.Status != Pass || r.Ending != record.Mended || r.Events < 25_000 ||
 		l.checker.Exercised(check.KeepsCommitting) == 0 {
-		t.Errorf("%v and %v after %d events: %+v", r.Status, r.Ending, r.Events, r.Violation)
+		t.Errorf("got %v and %v after %d events (%+v), "+
+			"want a pass that converges after at least 25000 and exercises keeps_committing",
+			r.Status, r.Ending, r.Events, r.Violation)
 	}
 }
 
@@ -171,7 +174,8 @@ settle = "1h"
 fault = [{at = "1s", do = "reinstall", node = "n2"}]`)
 	r := new(Lab).Run(s, 1, nil)
 	if r.Status != Violated || r.Ending != record.Abandoned || r.Events > 25_000 {
-		t.Errorf("%v and %v after %d events: %+v", r.Status, r.Ending, r.Events, r.Violation)
+		t.Errorf("got %v and %v after %d events (%+v), want a violation that is abandoned within 25000",
+			r.Status, r.Ending, r.Events, r.Violation)
 	}
 	blind := Lab{Blind: true}
 	if other := blind.Run(s, 1, func(*record.Record) {}); other.Hash != r.Hash {
@@ -179,6 +183,6 @@ fault = [{at = "1s", do = "reinstall", node = "n2"}]`)
 	}
 	s.Expect.Result, s.Expect.Check, s.Cluster.MaxEvents = "fail", "liveness", 50_000
 	if r := blind.Run(s, 1, nil); r.Ending != record.Exhausted {
-		t.Errorf("%v, although the expected check had not failed yet", r.Ending)
+		t.Errorf("got the ending %v before the expected check failed, want %v", r.Ending, record.Exhausted)
 	}
 }

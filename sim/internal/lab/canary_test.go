@@ -21,7 +21,8 @@ func TestCanary_Fails(t *testing.T) {
 	for seed := uint64(1); seed <= uint64(seeds); seed++ {
 		r := l.Run(lying, seed, nil)
 		if r.Status != Pass || r.Violation == nil {
-			t.Fatalf("seed %d: %s, nobody convicts disks that lie", seed, r.Status)
+			t.Fatalf("seed %d, with false syncs: got %s and the violation %+v, want a pass with the expected violation",
+				seed, r.Status, r.Violation)
 		}
 		if l.checker.Status(check.Acknowledged) == check.Violated {
 			acknowledged++
@@ -33,14 +34,15 @@ func TestCanary_Fails(t *testing.T) {
 			}
 		})
 		if r.Status != Pass || r.Violation != nil {
-			t.Fatalf("seed %d: %s %+v, though no disk lies", seed, r.Status, r.Violation)
+			t.Fatalf("seed %d, with correct disks: got %s and the violation %+v, want a pass with none",
+				seed, r.Status, r.Violation)
 		}
 		if restarts != 3 {
-			t.Fatalf("seed %d: %d servers come back with a log, want 3", seed, restarts)
+			t.Fatalf("seed %d: %d servers restarted with a log, want 3", seed, restarts)
 		}
 	}
 	// A lost acknowledged write is the failure that clients can observe.
 	if acknowledged < seeds/2 {
-		t.Errorf("answers are gone in %d of %d runs only", acknowledged, seeds)
+		t.Errorf("%d of %d runs lost an acknowledged write, want at least half", acknowledged, seeds)
 	}
 }

@@ -15,7 +15,7 @@ func TestChallengeNeedsAnOrdinaryClient(t *testing.T) {
 	s := parse(t, "few", "generate = true\nnum_clients = 3")
 	for seed := range uint64(100) {
 		if r := new(Lab).Run(s.ForSeed(seed), seed, nil); r.Events <= 1 {
-			t.Errorf("seed %d ends after %d events", seed, r.Events)
+			t.Errorf("seed %d ended after %d events, want more than 1", seed, r.Events)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func TestEverySeedOfHostileClients(t *testing.T) {
 		}
 		return sink, func(r *Result) string {
 			if r.Ops.Total != 60 || r.Ops.Pending != 0 {
-				return fmt.Sprintf("not all of 60 ended: %+v", r.Ops)
+				return fmt.Sprintf("got the requests %+v, want 60 with none pending", r.Ops)
 			}
 			return ""
 		}
@@ -76,7 +76,7 @@ func TestEverySeedOfHostileClients(t *testing.T) {
 		"applied superseded, false",
 	} {
 		if seen[what] == 0 {
-			t.Errorf("nothing was %s: %v", what, seen)
+			t.Errorf("no request had the event %q; got %v", what, seen)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func TestEverySeedOfRetries(t *testing.T) {
 				coverage.OfKind(record.Retried), coverage.RetryRepeated, coverage.SessionGone,
 			} {
 				if r.Marks[m] == 0 {
-					return fmt.Sprintf("no %v", m)
+					return fmt.Sprintf("the coverage point %v was not reached", m)
 				}
 			}
 			return ""

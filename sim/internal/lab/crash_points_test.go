@@ -64,7 +64,7 @@ func TestCrashAfterEveryStep(t *testing.T) {
 						}
 					}
 					if points < of.least {
-						t.Errorf("there are only %d steps", points)
+						t.Errorf("crashed the server at %d steps, want at least %d", points, of.least)
 					}
 				})
 			}
@@ -80,7 +80,8 @@ func crashAfter(t *testing.T, l *Lab, raft, fault, kind, target string, nth int,
 		lost := false
 		r := l.Run(s, seed, func(r *record.Record) { lost = lost || r.Kind == record.Crashed })
 		if r.Status != Pass {
-			t.Fatalf("a crash after %s #%d, seed %d: %s %v %+v", kind, nth, seed, r.Status, r.Unmet, r.Violation)
+			t.Fatalf("crash after %s #%d, seed %d: got %s (%v %+v), want a pass",
+				kind, nth, seed, r.Status, r.Unmet, r.Violation)
 		}
 		crashed = crashed || lost
 	}

@@ -35,7 +35,8 @@ func TestOversizedRequests(t *testing.T) {
 		r := (&Lab{Thorough: true}).Run(s, 1, nil)
 		if want := (Ops{Total: 9, OK: 2, Error: 2, Refused: 5}); r.Status != Pass || r.Ops != want ||
 			r.Marks[coverage.RequestValueDiffers] != 1 {
-			t.Errorf("%q: status %s, %v, %q, requests %+v", options, r.Status, r.Violation, r.Unmet, r.Ops)
+			t.Errorf("%q: got %s (%v %q) with %+v, want a pass with %+v and one failed cas",
+				options, r.Status, r.Violation, r.Unmet, r.Ops, want)
 		}
 	}
 }
@@ -53,8 +54,8 @@ workload = {requests_per_client = 30, mix = {write = 1}, binary_values = 1, valu
 		}
 	})
 	if r.Status != Pass || len(values) != 90 || invalid < 20 {
-		t.Errorf("status %s, with %d values of the right size, of which %d are not UTF-8",
-			r.Status, len(values), invalid)
+		t.Errorf("got %s with %d distinct values of 20 bytes, %d of them not UTF-8; "+
+			"want a pass with 90 and at least 20", r.Status, len(values), invalid)
 	}
 }
 
@@ -114,7 +115,8 @@ func TestStressReachesTheLimits(t *testing.T) {
 			}
 		})
 		if r.Status != Pass || r.Marks[test.mark] == 0 || applied.Index == 0 || recovered.Index < applied.Index {
-			t.Errorf("seed %d: status %s, %v %d times, a snapshot through %d after an error at %d",
+			t.Errorf("seed %d: got %s, %v %d times, and a snapshot through %d; "+
+				"want a pass, at least once, and a snapshot that covers the error at %d",
 				test.seed, r.Status, test.mark, r.Marks[test.mark], recovered.Index, applied.Index)
 		}
 		text := string(plain.ForSeed(test.seed).TOML())
@@ -143,7 +145,7 @@ script = [
   {at = "1s", client = "c1", cas = "a", old_value = {bytes = "o", size = 300}, value = {bytes = "v", size = 300}},
 ]`)
 	if got := s.Digest(); got != 0x2fd355b4b065e8e8 {
-		t.Errorf("digest %#x", got)
+		t.Errorf("got the digest %#x, want 0x2fd355b4b065e8e8", got)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestStressScenarios_PassWithRandomDeployment(t *testing.T) {
 		s := builtInWith(t, name, settings...)
 		for seed := range deeptest.Of[uint64](2, 20) {
 			if r := l.Run(s, seed, nil); r.Status != Pass {
-				t.Errorf("%s, seed %d: %v: %v", name, seed, r.Status, r.Violation)
+				t.Errorf("%s, seed %d: got %v (%v), want a pass", name, seed, r.Status, r.Violation)
 			}
 		}
 	}
@@ -48,12 +48,13 @@ func TestDrawn_RecordsDeploymentOptions(t *testing.T) {
 		first, text := l.Run(s, seed, nil), l.Drawn(s, seed).TOML()
 		kept, err := scenario.Parse("kept.toml", text)
 		if err != nil || kept.Cluster.Draws() {
-			t.Fatalf("seed %d: %v, or it leaves something to chance:\n%s", seed, err, text)
+			t.Fatalf("seed %d: got the error %v, want a saved scenario that parses and has no random choices:\n%s",
+				seed, err, text)
 		}
 		again := l.Run(kept, seed, nil)
 		if again.Hash != first.Hash || fmt.Sprint(again.Numbers.Stale) != fmt.Sprint(first.Numbers.Stale) {
-			t.Errorf("seed %d: %v with %v, kept %v with %v", seed, first.Hash, first.Numbers.Stale,
-				again.Hash, again.Numbers.Stale)
+			t.Errorf("seed %d: the saved scenario has hash %v and staleness %v, want %v and %v",
+				seed, again.Hash, again.Numbers.Stale, first.Hash, first.Numbers.Stale)
 		}
 		for _, line := range []string{
 			"priority = 0", "priority = 3", "learner = true", "follow_clients = true", `reads = "stale"`,
@@ -64,7 +65,7 @@ func TestDrawn_RecordsDeploymentOptions(t *testing.T) {
 	}
 	for line, count := range seen {
 		if count == 0 || count == runs {
-			t.Errorf("%d of %d runs have %s", count, runs, line)
+			t.Errorf("%d of %d runs have %s, want some but not all", count, runs, line)
 		}
 	}
 }
@@ -79,7 +80,9 @@ server = [{name = "n1", priority = 0}, {name = "n3", learner = true}]`)
 		c := s.Cluster.Of(seed)
 		if p := c.Priorities(); p[1] != 0 || p[2] != 1 || p[3] != 1 || !c.Eligible().Has(2) ||
 			!c.Founders().Learners.Has(3) || c.Server.Reads == server.ReadStale {
-			t.Fatalf("seed %d: priorities %v, founders %v, reads %v", seed, p[1:4], c.Founders(), c.Server.Reads)
+			t.Fatalf("seed %d: got priorities %v, founders %v, and reads %v; "+
+				"want [0 1 1], n2 eligible, n3 a learner, and no stale reads",
+				seed, p[1:4], c.Founders(), c.Server.Reads)
 		}
 	}
 }

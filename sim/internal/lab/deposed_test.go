@@ -111,7 +111,8 @@ workload.script = [{at = "0.5s", client = "c1", get = "k"},
 		}
 		r := l.Run(s, 1, nil)
 		if r.Status != c.status || strings.Contains(fmt.Sprint(r.Hints), "raft.deposed_leader") != c.isNamed {
-			t.Errorf("%+v: got the status %v and the hints %v", c, r.Status, r.Hints)
+			t.Errorf("%+v: got the status %v and the hints %v, want %v and raft.deposed_leader named = %v",
+				c, r.Status, r.Hints, c.status, c.isNamed)
 		}
 	}
 }

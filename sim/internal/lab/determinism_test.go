@@ -152,7 +152,7 @@ func TestDeterministicInOtherProcesses(t *testing.T) {
 		return
 	}
 	if runtime.GOOS == "js" {
-		t.Skip("no processes here")
+		t.Skip("js cannot start processes")
 	}
 	want := pinnedHashes(t)
 	environments := []string{"GOMAXPROCS=8", "GOGC=1", "GOMAXPROCS=1", "GOGC=off"}
@@ -189,7 +189,7 @@ func TestLab_ReuseAfterOtherRuns(t *testing.T) {
 		got := used.Run(s, seed, nil)
 		want := (&Lab{Unread: withHash}).Run(s, seed, nil)
 		if got.Hash != want.Hash || got.Status != want.Status || got.Ops != want.Ops {
-			t.Fatalf("%s, seed %d: a used lab gives %v %v, a new one %v %v",
+			t.Fatalf("%s, seed %d: a reused Lab gives %v %v, want %v %v as in a new one",
 				s.Name, seed, got.Status, got.Hash, want.Status, want.Hash)
 		}
 	}
@@ -251,7 +251,8 @@ func TestVerifyFindsNoDifference(t *testing.T) {
 		}
 		r, difference := Verify(builtIn(t, name), 42, nil)
 		if difference != nil || r.Records == 0 {
-			t.Errorf("%s: %d records, %+v", name, r.Records, difference)
+			t.Errorf("%s: got %d records and the difference %+v, want some records and no difference",
+				name, r.Records, difference)
 		}
 	}
 }

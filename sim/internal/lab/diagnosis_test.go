@@ -87,7 +87,8 @@ func TestSilentLinkIsReported(t *testing.T) {
 	defer log.Close()
 	r.Repeat(s, log.Observe, nil)
 	if p := log.Progress(); p.Leader != 1 || p.Subject != 3 || len(p.Links) != 1 || p.Links[0].To != 2 {
-		t.Errorf("got leader %v, subject %v, and links %+v", p.Leader, p.Subject, p.Links)
+		t.Errorf("got leader %v, subject %v, and links %+v; want n1, n3, and one link to n2",
+			p.Leader, p.Subject, p.Links)
 	}
 	r.Diagnose(s, 0)
 	golden.Printf(t, "%s", r.Diagnosis)
@@ -98,10 +99,12 @@ func TestMessageStormIsAViolation(t *testing.T) {
 	var l lab.Lab
 	r := l.Run(s, 1, nil)
 	if r.Status != lab.Violated || r.Ending != record.Stormed || r.Violation.Check != check.Liveness {
-		t.Fatalf("got status %s, ending %v, and violation %+v", r.Status, r.Ending, r.Violation)
+		t.Fatalf("got status %s, ending %v, and violation %+v; want a message storm that violates liveness",
+			r.Status, r.Ending, r.Violation)
 	}
 	if c := l.Convict(s, 1, s.Cluster.MaxEvents); c.Violation == nil || c.Hash != r.Hash {
-		t.Errorf("a second run in the same Lab has the violation %+v and the hash %v", c.Violation, c.Hash)
+		t.Errorf("a second run in the same Lab has the violation %+v and hash %v, want a violation and %v",
+			c.Violation, c.Hash, r.Hash)
 	}
 	r.Diagnose(s, 0)
 	golden.Printf(t, "%s", r.Violation.Message+"\n"+r.Diagnosis)
@@ -126,7 +129,8 @@ fault = [
 ]
 `)
 		if r := new(lab.Lab).Run(s, 1, nil); r.Ending.CutShort() || r.Violation != nil || r.Messages < 20_000 {
-			t.Errorf("%s: got ending %v, violation %+v, and %d messages", protocol, r.Ending, r.Violation, r.Messages)
+			t.Errorf("%s: got ending %v, violation %+v, and %d messages; want a complete run, none, and at least 20000",
+				protocol, r.Ending, r.Violation, r.Messages)
 		}
 	}
 }
@@ -136,7 +140,7 @@ func TestEventLimitIsNotLackOfProgress(t *testing.T) {
 	s := parseDiagnosed(t, "num_nodes = 3\nmax_events = 150\n")
 	r := new(lab.Lab).Run(s, 1, nil)
 	if r.Ending != record.Exhausted || r.Violation != nil {
-		t.Fatalf("got ending %v and violation %+v", r.Ending, r.Violation)
+		t.Fatalf("got ending %v and violation %+v, want the event limit and none", r.Ending, r.Violation)
 	}
 	r.Diagnose(s, 0)
 	if r.LacksProgress() || r.Diagnosis != "" {
@@ -144,7 +148,7 @@ func TestEventLimitIsNotLackOfProgress(t *testing.T) {
 	}
 	s.Cluster.MaxEvents = lab.EventsNeeded(&r)
 	if again := new(lab.Lab).Run(s, 1, nil); again.Status != lab.Pass {
-		t.Errorf("with the suggested limit of %d, the run is %s", s.Cluster.MaxEvents, again.Status)
+		t.Errorf("with the suggested limit of %d events, got %s, want a pass", s.Cluster.MaxEvents, again.Status)
 	}
 }
 
@@ -157,7 +161,8 @@ func TestEventLimitKeepsDiagnosisOfStuckRun(t *testing.T) {
 		r := new(lab.Lab).Run(s, 1, nil)
 		r.Diagnose(s, 0)
 		if r.Ending != record.Exhausted || lab.EventsNeeded(&r) != 0 || r.Diagnosis == "" {
-			t.Errorf("%s: got ending %v, limit %d, and diagnosis %q", name, r.Ending, lab.EventsNeeded(&r), r.Diagnosis)
+			t.Errorf("%s: got ending %v, suggested limit %d, and diagnosis %q; "+
+				"want the event limit, 0, and a diagnosis", name, r.Ending, lab.EventsNeeded(&r), r.Diagnosis)
 		}
 	}
 }

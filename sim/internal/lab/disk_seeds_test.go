@@ -16,7 +16,7 @@ func TestRareDiskFaults(t *testing.T) {
 		}
 		r := new(Lab).Run(s.Scenario, seed, nil)
 		if r.Status != Pass {
-			t.Errorf("%s: got %v, with %+v", name, r.Status, r.Violation)
+			t.Errorf("%s: got %v with %+v, want a pass", name, r.Status, r.Violation)
 		}
 		for _, excused := range r.Excused {
 			excuses += excused.Message
@@ -24,7 +24,7 @@ func TestRareDiskFaults(t *testing.T) {
 		return excuses
 	}
 	if got := run("forgotten-vote", 8460468036); got != "" {
-		t.Errorf("forgotten-vote needs an excuse: %s", got)
+		t.Errorf("forgotten-vote: got the excuse %q, want none", got)
 	}
 	if got := run("full-disks", 8460459489); !strings.Contains(got, "n1 n2 n3 with a full") {
 		t.Errorf("the excuse of full-disks does not name the disks: %q", got)

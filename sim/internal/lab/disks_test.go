@@ -47,7 +47,7 @@ func TestSilentDataLoss_DoesNotFailRun(t *testing.T) {
 	for seed := uint64(1); seed <= seeds; seed++ {
 		r := l.Run(s, seed, nil)
 		if r.Status == Violated {
-			t.Fatalf("seed %d: %+v", seed, r.Violation)
+			t.Fatalf("seed %d: got the violation %+v, want none", seed, r.Violation)
 		}
 		for _, e := range r.Excused {
 			switch {
@@ -63,8 +63,8 @@ func TestSilentDataLoss_DoesNotFailRun(t *testing.T) {
 		}
 	}
 	if least := int(seeds / 15); safety < least || unavailable < least {
-		t.Errorf("of %d runs only %d are excused for what disks forgot, %d for who is left", seeds,
-			safety, unavailable)
+		t.Errorf("of %d runs, %d did not require safety and %d did not require liveness, want at least %d of each",
+			seeds, safety, unavailable, least)
 	}
 }
 
@@ -90,7 +90,8 @@ retry = "50ms"
 	var l Lab
 	enough := l.Run(parse(t, "enough", text+`"4KB"`+work), 1, nil)
 	if enough.Status != Pass || enough.Ops.Answered() != 900 || len(enough.Excused) > 0 {
-		t.Errorf("with 4KB: %s %v, %+v", enough.Status, enough.Ops, enough.Excused)
+		t.Errorf("with 4KB: got %s with %v and the excuses %+v, want a pass with 900 responses and none",
+			enough.Status, enough.Ops, enough.Excused)
 	}
 	full := 0
 	little := l.Run(parse(t, "little", text+"500"+work), 1, func(r *record.Record) {
@@ -99,7 +100,8 @@ retry = "50ms"
 		}
 	})
 	if little.Status != Pass || len(little.Excused) != 1 || little.Excused[0].Check != check.Liveness {
-		t.Fatalf("with 500 bytes: %s %+v, %+v", little.Status, little.Excused, little.Violation)
+		t.Fatalf("with 500 bytes: got %s with the excuses %+v (%+v), want a pass that does not require liveness",
+			little.Status, little.Excused, little.Violation)
 	}
 	if full == 0 {
 		t.Error("with 500 bytes no server stops because its disk is full")

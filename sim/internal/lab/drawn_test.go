@@ -34,17 +34,17 @@ func TestDrawn_ReproducesChaosRun(t *testing.T) {
 			t.Fatalf("seed %d: %v\n%s", seed, err, text)
 		}
 		if drawn.Cluster.Draws() {
-			t.Fatalf("seed %d leaves something to chance:\n%s", seed, text)
+			t.Fatalf("seed %d: the saved scenario still has random choices:\n%s", seed, text)
 		}
 		again := l.Run(drawn, seed, nil)
 		if again.Hash != first.Hash || again.Events != first.Events {
-			t.Fatalf("seed %d: %v with %d events, written down %v with %d",
-				seed, first.Hash, first.Events, again.Hash, again.Events)
+			t.Fatalf("seed %d: the saved scenario has hash %v and %d events, want %v and %d",
+				seed, again.Hash, again.Events, first.Hash, first.Events)
 		}
 		faults += len(drawn.Cluster.Faults)
 	}
 	if faults < 5*int(count) {
-		t.Errorf("%d runs drew only %d faults", count, faults)
+		t.Errorf("%d runs generated %d faults, want at least 5 per run", count, faults)
 	}
 }
 
@@ -63,10 +63,10 @@ func TestDrawn_ReproducesAddedServers(t *testing.T) {
 		first := l.Run(s, seed, nil)
 		drawn := l.Drawn(s, seed)
 		if count := len(drawn.Cluster.Faults); count != 3+16 {
-			t.Errorf("seed %d: %d faults, want those 3 and 16 drawn", seed, count)
+			t.Errorf("seed %d: got %d faults, want 3 listed and 16 generated", seed, count)
 		}
 		if again := l.Run(drawn, seed, nil); again.Hash != first.Hash {
-			t.Errorf("seed %d: %v, written down %v", seed, first.Hash, again.Hash)
+			t.Errorf("seed %d: the saved scenario has hash %v, want %v", seed, again.Hash, first.Hash)
 		}
 	}
 }
@@ -87,12 +87,12 @@ func TestDrawn_ReproducesGeneratedRun(t *testing.T) {
 			t.Fatalf("%v\n%s", err, written)
 		}
 		if drawn.Cluster.Draws() {
-			t.Fatalf("it leaves something to chance:\n%s", written)
+			t.Fatalf("the saved scenario still has random choices:\n%s", written)
 		}
 		again := l.Run(drawn, seed, nil)
 		if again.Hash != first.Hash || again.Events != first.Events || again.Marks != first.Marks {
-			t.Fatalf("%v with %d events, written down %v with %d",
-				first.Hash, first.Events, again.Hash, again.Events)
+			t.Fatalf("the saved scenario has hash %v and %d events, want %v, %d, and the same coverage",
+				again.Hash, again.Events, first.Hash, first.Events)
 		}
 		for i := range drawn.Cluster.Faults[len(s.Cluster.Faults):] {
 			faults++
@@ -102,7 +102,8 @@ func TestDrawn_ReproducesGeneratedRun(t *testing.T) {
 		}
 	})
 	if !testing.Short() && (faults < 200 || aimed == 0) {
-		t.Errorf("%d faults were drawn, %d of them aimed", faults, aimed)
+		t.Errorf("generated %d faults, %d of them with a trigger on a server or spare_majority; "+
+			"want at least 200 and 1", faults, aimed)
 	}
 }
 
@@ -111,7 +112,7 @@ func TestDrawn_ReproducesGeneratedRun(t *testing.T) {
 func TestDrawn_ReturnsScenarioWithoutRandomChoices(t *testing.T) {
 	s := builtIn(t, "partition")
 	if drawn := new(Lab).Drawn(s, 1); drawn != s {
-		t.Error("partition was drawn anew")
+		t.Error("Drawn returned a copy of partition, want the same scenario")
 	}
 }
 
@@ -128,7 +129,8 @@ func TestDrawn_ReproducesRunAtNemesisLimit(t *testing.T) {
 	first := l.Run(s, 3, nil)
 	drawn := l.Drawn(s, 3)
 	if first.NemesisSpent != len(drawn.Cluster.Faults) || first.NemesisSpent != 10_000 {
-		t.Fatalf("%d faults are drawn, it stopped after %d", len(drawn.Cluster.Faults), first.NemesisSpent)
+		t.Fatalf("got %d faults, and the nemesis stopped after %d; want 10000 for both",
+			len(drawn.Cluster.Faults), first.NemesisSpent)
 	}
 	verdict, unlimited := verdictOf(t, &first), first
 	unlimited.NemesisSpent = 0
@@ -141,7 +143,8 @@ func TestDrawn_ReproducesRunAtNemesisLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again := l.Run(kept, 3, nil); again.Hash != first.Hash || again.NemesisSpent != 0 {
-		t.Errorf("%v, kept and read again %v", first.Hash, again.Hash)
+		t.Errorf("the saved scenario has hash %v and NemesisSpent %d, want %v and 0",
+			again.Hash, again.NemesisSpent, first.Hash)
 	}
 }
 
@@ -191,7 +194,8 @@ fault = [{at = "500ms", do = "add_node"}, {at = "1s", do = "crash", nodes = ["n3
 			}
 		})
 		if healed != want || restarted != want&raft.SetOf(3, 4) || r.Status != Pass {
-			t.Errorf("heal = [%s]: %v, %v heal, and %v start, want %v", heal, r.Status, healed, restarted, want)
+			t.Errorf("heal = [%s]: got %v with %v healed and %v restarted, want a pass with %v and %v",
+				heal, r.Status, healed, restarted, want, want&raft.SetOf(3, 4))
 		}
 	}
 }
@@ -218,7 +222,8 @@ func TestDrawn_ReproducesNemesisWithoutTarget(t *testing.T) {
 		l := Lab{Unread: withHash}
 		first := l.Run(s, 1, nil)
 		if again := l.Run(parse(t, "empty", string(l.Drawn(s, 1).TOML())), 1, nil); again.Hash != first.Hash {
-			t.Errorf("%q: %d events, written down %d", stop, first.Events, again.Events)
+			t.Errorf("%q: the saved scenario has hash %v and %d events, want %v and %d",
+				stop, again.Hash, again.Events, first.Hash, first.Events)
 		}
 	}
 }

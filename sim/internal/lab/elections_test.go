@@ -72,11 +72,11 @@ func TestFailover_NotBiasedByPreviousElection(t *testing.T) {
 			}
 		}
 	}
-	wantAbout(t, "the first failovers of a run take, in ms", mean(first), mean(later),
+	wantAbout(t, "mean first failover in ms", mean(first), mean(later),
 		4*deviation(first)/math.Sqrt(float64(runs)))
 	wantCount(t, "first failovers above the 99th percentile of later ones",
 		above(first, percentile(later, 99)), runs, 0.01)
-	wantCount(t, "elections that bring back the leader before the last", back, len(later), 1./survivors)
+	wantCount(t, "elections won by the previous leader", back, len(later), 1./survivors)
 	for id := 1; id <= servers; id++ {
 		wantCount(t, fmt.Sprintf("elections won by n%d", id), wins[id], len(later), 1./servers)
 	}
@@ -91,7 +91,7 @@ func wantCount(t *testing.T, what string, got, of int, rate float64) {
 func wantAbout(t *testing.T, what string, got, want, by float64) {
 	t.Helper()
 	if math.Abs(got-want) > by {
-		t.Errorf("%s: %.1f, want %.1f, give or take %.1f", what, got, want, by)
+		t.Errorf("%s: got %.1f, want %.1f ± %.1f", what, got, want, by)
 	}
 }
 
@@ -137,10 +137,12 @@ func TestRestart_EnablesPreVote(t *testing.T) {
 		own := recordRun(t, s, seed).at(3)
 		before, after := own.during(0, vtime.Second), own.during(vtime.Second, 3*vtime.Second)
 		if len(before.of(record.BecameCandidate)) == 0 || len(before.of(record.BecamePreCandidate)) > 0 {
-			t.Errorf("seed %d: n3 asks, or does not stand, without pre_vote", seed)
+			t.Errorf("seed %d: without pre_vote, n3 started %d elections and %d pre-votes, want only elections",
+				seed, len(before.of(record.BecameCandidate)), len(before.of(record.BecamePreCandidate)))
 		}
 		if len(after.of(record.BecamePreCandidate)) == 0 || len(after.of(record.BecameCandidate)) > 0 {
-			t.Errorf("seed %d: n3 does not ask, or stands, with pre_vote", seed)
+			t.Errorf("seed %d: with pre_vote, n3 started %d elections and %d pre-votes, want only pre-votes",
+				seed, len(after.of(record.BecameCandidate)), len(after.of(record.BecamePreCandidate)))
 		}
 	}
 }

@@ -22,12 +22,14 @@ duration = "10m"`)
 		}
 	})
 	if r.Status != Pass || reads < 4000 || r.Exempt != (Exemptions{StaleReads: reads}) {
-		t.Errorf("status %s with %d reads, and exemptions %#v", r.Status, reads, r.Exempt)
+		t.Errorf("got %s with %d reads and exemptions %#v, want a pass with at least 4000 reads, all exempt",
+			r.Status, reads, r.Exempt)
 	}
 	s.CheckStaleReads = true
 	checked := l.Run(s, 1, nil)
 	if checked.Failure() != "linearizability" || checked.Exempt != (Exemptions{}) {
-		t.Errorf("if checked: failure %q, and exemptions %#v", checked.Failure(), checked.Exempt)
+		t.Errorf("with stale reads checked: got failure %q and exemptions %#v, want linearizability and none",
+			checked.Failure(), checked.Exempt)
 	}
 }
 
@@ -40,7 +42,8 @@ workload = {requests_per_client = 100, mix = {write = 1, get = 4}}`)
 	l := Lab{Thorough: true}
 	for seed := range uint64(10) {
 		if r := l.Run(s, seed, nil); r.Status != Pass || r.Exempt != (Exemptions{}) || r.Searched != 300 {
-			t.Errorf("seed %d: %s, %d requests searched, exemptions %#v", seed, r.Status, r.Searched, r.Exempt)
+			t.Errorf("seed %d: got %s, %d requests searched, and exemptions %#v; want a pass, 300, and none",
+				seed, r.Status, r.Searched, r.Exempt)
 		}
 	}
 }
@@ -53,6 +56,7 @@ network.latency = "10ms"
 workload.script = [{at = "1s", client = "c1", write = "x", value = "1", expect = "ok"}]
 fault = [{at = "1035ms", do = "force_new_cluster", node = "follower"}]`)
 	if r := new(Lab).Run(s, 1, nil); r.Status != Pass || r.Exempt != (Exemptions{OldCluster: 1}) {
-		t.Errorf("status %s, %q, exemptions %#v", r.Status, r.Unmet, r.Exempt)
+		t.Errorf("got %s %q with exemptions %#v, want a pass with one response of the old cluster",
+			r.Status, r.Unmet, r.Exempt)
 	}
 }

@@ -133,7 +133,8 @@ func TestClientCrash_OpensNewSession(t *testing.T) {
 			return r.Client == 1 && r.Action == record.OpenSession
 		})
 		if result.Status != Pass || len(opens) != 2 || opens[1].At < instant(2*vtime.Second) {
-			t.Errorf("crash at %s: %s %q, and sessions %v", at, result.Status, result.Unmet, opens)
+			t.Errorf("crash at %s: got %s %q with the sessions %v, want a pass with a second session after the restart",
+				at, result.Status, result.Unmet, opens)
 		}
 	}
 }
@@ -144,7 +145,8 @@ func TestClientCrash_KeepsQueuedRequests(t *testing.T) {
 	all, result := recordsOf(t, file, 1, record.Invoked)
 	if sent := recordedRun(all).during(100*ms, 1100*ms); sent != nil || result.Ops.Unknown != 2 ||
 		result.Ops.Answered() != 48 {
-		t.Errorf("%+v, and %d requests while c1 is down", result.Ops, len(sent))
+		t.Errorf("got %+v, and %d requests while c1 was down; want 2 unknown, 48 completed, and 0",
+			result.Ops, len(sent))
 	}
 }
 
@@ -154,7 +156,8 @@ func TestDuplicatedRequestsOfASession(t *testing.T) {
 	all, result := recordsOf(t, file, 1, record.Proposed)
 	ofC1 := recordedRun(all).where(func(r *record.Record) bool { return r.Client == 1 })
 	if result.Status != Pass || len(ofC1) != 4 || len(all) != 6 {
-		t.Errorf("%s, with %d entries, %d of them of c1", result.Status, len(all), len(ofC1))
+		t.Errorf("got %s with %d entries, %d of them from c1; want a pass with 6 and 4",
+			result.Status, len(all), len(ofC1))
 	}
 }
 
@@ -163,7 +166,7 @@ func TestEachClientUsesTheLeaderThatItReaches(t *testing.T) {
 		during := all.during(2*vtime.Second, 5*vtime.Second)
 		for _, r := range slices.Concat(during.of(record.Invoked), during.of(record.Retried)) {
 			if r.Client == 1 && r.Server != 1 || r.Client == 2 && r.Server < 3 {
-				return fmt.Sprintf("c%d sends a request to %v", r.Client, r.Server)
+				return fmt.Sprintf("c%d sent a request to %v, across the partition", r.Client, r.Server)
 			}
 		}
 		return ""
@@ -179,7 +182,8 @@ func TestHealingEndsTheFaultsOfClients(t *testing.T) {
 		file := scripted(settings+faults(`at = "1023ms", `+f), appendOfC1+`, expect = "ok"`)
 		all, result := recordsOf(t, file, 1, record.Returned)
 		if result.Status != Pass || all[len(all)-1].At < instant(2*vtime.Second) {
-			t.Errorf("%s: %s %q, %q", f, result.Status, result.Unmet, recordedRun(all).returns())
+			t.Errorf("%s: got %s %q with %q, want a pass whose last response follows the healing at 2s",
+				f, result.Status, result.Unmet, recordedRun(all).returns())
 		}
 	}
 }
@@ -252,10 +256,11 @@ func TestStressHasFaultsOfClients(t *testing.T) {
 		expectSameRun(t, &l, s, seed, run)
 		spared := without.ForSeed(seed)
 		if run.status != Pass || hasClientFaults(spared) || spared.Cluster.Duration != s.Cluster.Duration {
-			t.Errorf("seed %d: %s; with client_faults = false:\n%s", seed, run.status, spared.Short())
+			t.Errorf("seed %d: got %s, want a pass, and the same duration without client faults in\n%s",
+				seed, run.status, spared.Short())
 		}
 	}
 	if found < int(seeds)/30 {
-		t.Errorf("%d of %d seeds have faults of clients", found, seeds)
+		t.Errorf("%d of %d seeds have client faults, want at least 1 in 30", found, seeds)
 	}
 }

@@ -56,7 +56,7 @@ func TestSlowDisksTakeLonger(t *testing.T) {
 		}
 	}
 	if slow < 300 || quick < 1500 {
-		t.Errorf("%d syncs were slow, %d quick", slow, quick)
+		t.Errorf("got %d slow and %d normal syncs, want at least 300 and 1500", slow, quick)
 	}
 }
 
@@ -72,19 +72,22 @@ func TestStallStore_LeaderCommitsButDoesNotApply(t *testing.T) {
 			during := all.during(faultBegins, faultEnds)
 			own := during.at(1)
 			if n := len(own.of(record.Applied)) + len(own.of(record.Answered)); n > 0 {
-				t.Fatalf("reads %d, seed %d: n1 applies or answers %d times during the stall", reads, seed, n)
+				t.Fatalf("reads %d, seed %d: n1 applied or responded %d times during the stall, want 0", reads, seed, n)
 			}
 			if beats := own.of(record.TimerFired); len(beats) < 99 {
-				t.Fatalf("reads %d, seed %d: n1 sends only %d heartbeats", reads, seed, len(beats))
+				t.Fatalf("reads %d, seed %d: n1 sent %d heartbeats during the stall, want at least 99",
+					reads, seed, len(beats))
 			}
 			if len(own.of(record.Committed)) == 0 || len(during.at(2).of(record.Applied)) == 0 {
-				t.Fatalf("reads %d, seed %d: n1 commits nothing, or n2 applies nothing", reads, seed)
+				t.Fatalf("reads %d, seed %d: during the stall, n1 committed %d times and n2 applied %d entries, "+
+					"want some of each",
+					reads, seed, len(own.of(record.Committed)), len(during.at(2).of(record.Applied)))
 			}
 			if n := len(all.of(record.BecameCandidate)); n != 1 {
-				t.Fatalf("reads %d, seed %d: %d servers stand for election, want n1 alone", reads, seed, n)
+				t.Fatalf("reads %d, seed %d: got %d elections, want only that of n1", reads, seed, n)
 			}
 			if n := len(all.at(1).during(faultEnds, faultEnds+ms).of(record.Answered)); n == 0 {
-				t.Fatalf("reads %d, seed %d: nobody is answered when the stall is over", reads, seed)
+				t.Fatalf("reads %d, seed %d: n1 sent no response within 1ms after the stall", reads, seed)
 			}
 		}
 	}
@@ -112,7 +115,7 @@ func TestStallStore_DeposedLeaderRejectsUnconfirmedReads(t *testing.T) {
 		}
 	}
 	if refused == 0 {
-		t.Error("no read is refused before the store goes on")
+		t.Error("n1 rejected no read during the stall, want at least one")
 	}
 }
 
@@ -125,28 +128,29 @@ func TestStallDisk_DelaysSyncsUntilItEnds(t *testing.T) {
 		all := recordRun(t, s, seed)
 		own := all.during(faultBegins, faultEnds).at(1)
 		if n := len(own.of(record.Persisted)); n > 0 {
-			t.Fatalf("seed %d: n1 hears of %d syncs during the stall", seed, n)
+			t.Fatalf("seed %d: n1 completed %d syncs during the stall, want 0", seed, n)
 		}
 		// n1 sends heartbeats to four followers every 10ms, in addition to replicating requests.
 		beats := own.where(func(r *record.Record) bool { return r.Kind == record.TimerFired })
 		if len(beats) < 99 || len(own.of(record.Sent)) < 396 {
-			t.Fatalf("seed %d: n1 sends only %d heartbeats", seed, len(beats))
+			t.Fatalf("seed %d: n1 fired %d timers and sent %d messages during the stall, want at least 99 and 396",
+				seed, len(beats), len(own.of(record.Sent)))
 		}
 		if n := len(own.of(record.Answered)); n < 50 {
-			t.Fatalf("seed %d: only %d requests are answered during the stall", seed, n)
+			t.Fatalf("seed %d: n1 sent %d responses during the stall, want at least 50", seed, n)
 		}
 		if n := len(all.of(record.BecameCandidate)); n != 1 {
-			t.Fatalf("seed %d: %d servers stand for election, want n1 alone", seed, n)
+			t.Fatalf("seed %d: got %d elections, want only that of n1", seed, n)
 		}
 		// The first sync that starts during the stall completes when the stall ends.
 		news := all.during(faultEnds, 3*vtime.Second).at(1).of(record.Persisted)
 		if len(news) == 0 || news[0].At != instant(faultEnds) {
-			t.Fatalf("seed %d: no news at the end of the stall", seed)
+			t.Fatalf("seed %d: n1 completed no sync at the end of the stall", seed)
 		}
 		writes := own.of(record.Written)
 		caughtUp := all.during(faultEnds, faultEnds+ms+1).at(1).of(record.Persisted)
 		if last := caughtUp[len(caughtUp)-1]; last.Number < writes[len(writes)-1].Number {
-			t.Fatalf("seed %d: a sync after the stall n1 knows of write %d, want %d",
+			t.Fatalf("seed %d: one sync after the stall, n1 has persisted write %d, want %d",
 				seed, last.Number, writes[len(writes)-1].Number)
 		}
 	}
@@ -194,18 +198,19 @@ func TestCrash_DuringDiskStallLosesPendingWrites(t *testing.T) {
 		all.disks(func(_ raft.ServerID, at int, durable diskState, log raft.Index) {
 			back++
 			if diskOf(&all[at]) != durable || durable.last+20 > log {
-				t.Fatalf("seed %d: %+v comes back, %+v was durable, and the log %d long",
-					seed, all[at], durable, log)
+				t.Fatalf("seed %d: n1 restarted with %+v, "+
+					"want the durable %+v, at least 20 entries short of its log of %d",
+					seed, diskOf(&all[at]), durable, log)
 			}
 		})
 		if back != 1 {
-			t.Fatalf("seed %d: n1 restarts %d times", seed, back)
+			t.Fatalf("seed %d: n1 restarted %d times, want 1", seed, back)
 		}
 		if n := len(all.during(faultBegins, faultEnds).at(1).of(record.Persisted)); n > 0 {
-			t.Fatalf("seed %d: the stall ends with the crash", seed)
+			t.Fatalf("seed %d: n1 completed %d syncs during the stall, want 0 even after the crash", seed, n)
 		}
 		if n := len(all.during(faultEnds, 3*vtime.Second).at(1).of(record.Persisted)); n == 0 {
-			t.Fatalf("seed %d: nothing is durable after the stall", seed)
+			t.Fatalf("seed %d: n1 completed no sync after the stall", seed)
 		}
 	}
 }
@@ -225,18 +230,18 @@ func TestCrash_OfAllServersKeepsDurableState(t *testing.T) {
 		}
 		all.disks(func(id raft.ServerID, at int, durable diskState, log raft.Index) {
 			if diskOf(&all[at]) != durable {
-				t.Fatalf("seed %d: %v comes back with %+v, want %+v", seed, id, diskOf(&all[at]), durable)
+				t.Fatalf("seed %d: %v restarted with %+v, want %+v", seed, id, diskOf(&all[at]), durable)
 			}
 			if durable.last < log {
 				lost++
 			}
 		})
 		if n := len(all.during(vtime.Second+500*ms, 3*vtime.Second).of(record.Answered)); n < 100 {
-			t.Fatalf("seed %d: only %d requests are answered after it", seed, n)
+			t.Fatalf("seed %d: got %d responses after the restart, want at least 100", seed, n)
 		}
 	}
 	if lost < deeptest.Of(10, 30) {
-		t.Errorf("only %d times something unsynced was lost: the power fails too late", lost)
+		t.Errorf("%d restarts lost unsynced writes, want at least %d", lost, deeptest.Of(10, 30))
 	}
 }
 
@@ -250,15 +255,17 @@ func TestCrash_BeforeSyncLosesWrite(t *testing.T) {
 		i := all.first(t, 0, record.Crashed, 2)
 		if all[i-2].Kind != record.Written || all[i-2].Server != 2 || all[i-1].Kind != record.FaultBegan ||
 			int(all[i-2].Number) != nth {
-			t.Fatalf("before the crash come %v and %v", all[i-2].Kind, all[i-1].Kind)
+			t.Fatalf("got %v and %v before the crash, want write %d of n2 and the fault",
+				all[i-2].Kind, all[i-1].Kind, nth)
 		}
 		write := all[i-2]
 		all.disks(func(_ raft.ServerID, at int, durable diskState, log raft.Index) {
 			if diskOf(&all[at]) != durable {
-				t.Fatalf("write %d: %+v comes back, %+v was durable", nth, diskOf(&all[at]), durable)
+				t.Fatalf("write %d: n2 restarted with %+v, want the durable %+v", nth, diskOf(&all[at]), durable)
 			}
 			if write.Index != 0 && durable.last >= write.Index || write.Term > durable.term+1 {
-				t.Fatalf("write %d (%+v) is on disk: %+v", nth, write, durable)
+				t.Fatalf("write %d (%+v) does not follow the durable state %+v, want it lost in the crash",
+					nth, write, durable)
 			}
 		})
 	}
@@ -283,7 +290,7 @@ func TestCrash_AfterSyncDropsHeldMessages(t *testing.T) {
 		persisted := news[nth-1]
 		for j := all.first(t, 0, record.Persisted, 2); j < i; j++ {
 			if all[j].Kind == record.Sent && all[j].Event >= persisted.Event {
-				t.Fatalf("persisted %d: n2 sends %+v before the crash", nth, all[j])
+				t.Fatalf("sync %d: n2 sent %+v between the sync and the crash, want no message", nth, all[j])
 			}
 		}
 		// After the restart, n2 takes no action until it receives an input.
@@ -293,14 +300,14 @@ func TestCrash_AfterSyncDropsHeldMessages(t *testing.T) {
 				break
 			}
 			if actionKinds[r.Kind] {
-				t.Fatalf("persisted %d: the next life begins with %+v", nth, r)
+				t.Fatalf("sync %d: after the restart, n2 performed %+v before any input", nth, r)
 			}
 		}
 		if diskOf(&all[back]) != diskOf(&persisted) {
-			t.Fatalf("persisted %d: %+v, and %+v comes back", nth, diskOf(&persisted), diskOf(&all[back]))
+			t.Fatalf("sync %d: n2 restarted with %+v, want %+v", nth, diskOf(&all[back]), diskOf(&persisted))
 		}
 	}
 	if unsent < deeptest.Of(9, 30) {
-		t.Errorf("only %d messages waited for those syncs", unsent)
+		t.Errorf("%d messages waited for the syncs, want at least %d", unsent, deeptest.Of(9, 30))
 	}
 }

@@ -42,7 +42,8 @@ func TestRandomFault_StartTimeIsUniform(t *testing.T) {
 		faults, _ := faultRecordsOf(t, pauses, seed)
 		if len(faults) != 1 || faults[0].Bound == 0 ||
 			faults[0].At < instant(100*ms) || faults[0].At > instant(300*ms) {
-			t.Fatalf("seed %d: %+v", seed, faults)
+			t.Fatalf("seed %d: got the faults %+v, want one with a duration that starts from 100ms to 300ms",
+				seed, faults)
 		}
 		seen[faults[0].At] = true
 		if faults[0].At < instant(200*ms) {
@@ -50,7 +51,8 @@ func TestRandomFault_StartTimeIsUniform(t *testing.T) {
 		}
 	}
 	if len(seen) < runs-5 || early < runs/2-40 || early > runs/2+40 { // four standard deviations
-		t.Errorf("%d moments, %d of them in the first half", len(seen), early)
+		t.Errorf("got %d distinct start times, %d of them before 200ms; want at least %d, and %d ± 40",
+			len(seen), early, runs-5, runs/2)
 	}
 }
 
@@ -63,11 +65,12 @@ func TestRandomFault_DoesNotChangeEarlierRecords(t *testing.T) {
 		two, before := faultRecordsOf(t, load+pauses, seed)
 		three, after := faultRecordsOf(t, load+pauses+third, seed)
 		if len(two) != 1 || len(three) != 2 || two[0] != three[0] {
-			t.Fatalf("seed %d: %v, with another one %v", seed, two, three)
+			t.Fatalf("seed %d: got the faults %v, and %v with a second fault; want the same first fault",
+				seed, two, three)
 		}
 		i := slices.IndexFunc(after, func(r record.Record) bool { return r.Event == three[1].Event })
 		if len(before) < i || !slices.Equal(before[:i], after[:i]) {
-			t.Fatalf("seed %d: something else happens before the second fault begins", seed)
+			t.Fatalf("seed %d: the records differ before the second fault starts", seed)
 		}
 	}
 }
@@ -82,10 +85,11 @@ func TestDrawn_RecordsSampledFaultTimes(t *testing.T) {
 		text := string(l.Drawn(s, seed).TOML())
 		again, err := scenario.Parse("again.toml", []byte(text))
 		if err != nil || again.Cluster.Draws() || strings.Contains(text, "exponential") {
-			t.Fatalf("seed %d: %v\n%s", seed, err, text)
+			t.Fatalf("seed %d: got the error %v, want a saved scenario that parses and has no random choices:\n%s",
+				seed, err, text)
 		}
 		if r := l.Run(again, seed, nil); r.Hash != first.Hash {
-			t.Errorf("seed %d: another run", seed)
+			t.Errorf("seed %d: the saved scenario has hash %v, want %v", seed, r.Hash, first.Hash)
 		}
 	}
 }

@@ -54,22 +54,25 @@ func TestFaultEnded_RecordedWhenLastEffectEnds(t *testing.T) {
 		switch test.ends {
 		case atOnce:
 			if after < 0 || all[after].At != instant(500*ms) || when >= 0 {
-				t.Errorf("%s: what comes after it, or waits for an end, begins at another time", test.first)
+				t.Errorf("%s: the after and when faults start at records %d and %d, "+
+					"want the first at 500ms and the second never (-1)", test.first, after, when)
 			}
 		case never:
 			healed := all[slices.IndexFunc(all, func(r record.Record) bool { return r.Kind == record.Healed })]
 			want = []vtime.Time{healed.At}
 			if after >= 0 || when >= 0 {
-				t.Errorf("%s: something begins in the second phase", test.first)
+				t.Errorf("%s: the after and when faults start at records %d and %d, want never (-1)",
+					test.first, after, when)
 			}
 		default:
 			want = []vtime.Time{instant(test.ends)}
 			if after < 0 || when < 0 || all[after].At != want[0] || all[when].At != want[0] {
-				t.Errorf("%s: what waits for its end does not begin then", test.first)
+				t.Errorf("%s: the after and when faults start at records %d and %d, want both at %v",
+					test.first, after, when, want[0])
 			}
 		}
 		if !slices.Equal(ends, want) {
-			t.Errorf("%s: it ends at %v, want %v", test.first, ends, want)
+			t.Errorf("%s: the fault ended at %v, want %v", test.first, ends, want)
 		}
 	}
 }
@@ -91,6 +94,6 @@ func TestResult_ListsFaultsActiveAtViolation(t *testing.T) {
 		some += len(want)
 	}
 	if some == 0 {
-		t.Error("no fault was in force in any run")
+		t.Error("no run had an active fault at its violation")
 	}
 }

@@ -101,14 +101,16 @@ func TestLinkFault_AffectsConfiguredFractionOfMessages(t *testing.T) {
 				case exposed && v.affected(l):
 					hit++
 				case exposed && v.rate == 100 || !l.unaffected():
-					t.Fatalf("%s, seed %d: %+v", fault, seed, l)
+					t.Fatalf("%s, seed %d: got the message %+v, want it to be affected only as the fault specifies",
+						fault, seed, l)
 				}
 			})
 			if total < deeptest.Of(130, 400) {
-				t.Errorf("%s: only %d messages", fault, total)
+				t.Errorf("%s: %d messages were exposed to the fault, want at least %d",
+					fault, total, deeptest.Of(130, 400))
 			}
 			if want := total * v.rate / 100; !near(hit, want, total) {
-				t.Errorf("%s: %d of %d messages are struck, want about %d", fault, hit, total, want)
+				t.Errorf("%s: %d of %d messages were affected, want about %d", fault, hit, total, want)
 			}
 		}
 	}
@@ -153,17 +155,17 @@ func TestCut_DropsOnlyMessagesOnCutLinks(t *testing.T) {
 			switch {
 			case !test.cuts(l.from, l.to) || !inForce(l.sent) && !inFlight:
 				if !l.unaffected() {
-					t.Fatalf("%s, seed %d: %+v", fault, seed, l)
+					t.Fatalf("%s, seed %d: got the message %+v, want it delivered once and on time", fault, seed, l)
 				}
 			case inFlight && l.lost != l.sent.Add(latency), !inFlight && l.lost != l.sent,
 				l.cause != frozen.LostLinkCut, len(l.arrived) > 0:
-				t.Fatalf("%s, seed %d: %+v", fault, seed, l)
+				t.Fatalf("%s, seed %d: got the message %+v, want it dropped by the cut", fault, seed, l)
 			default:
 				dropped[[2]raft.ServerID{l.from, l.to}] = true
 			}
 		})
 		if len(dropped) == 0 {
-			t.Errorf("%s cuts nothing", fault)
+			t.Errorf("%s dropped no message", fault)
 		}
 	}
 }
@@ -181,11 +183,11 @@ func TestClog_HoldsMessagesUntilItEnds(t *testing.T) {
 				waited++
 			}
 			if l.lost != 0 || !slices.Equal(l.arrived, []vtime.Time{want}) {
-				t.Fatalf("%s, seed %d: %+v, want it at %v", fault, seed, l, want)
+				t.Fatalf("%s, seed %d: got the message %+v, want it delivered once at %v", fault, seed, l, want)
 			}
 		})
 		if waited < 200 {
-			t.Errorf("%s: only %d messages had to wait", fault, waited)
+			t.Errorf("%s: %d messages were held, want at least 200", fault, waited)
 		}
 	}
 }
@@ -227,10 +229,10 @@ func TestHeal_EndsLinkFaultsButNotCrashes(t *testing.T) {
 		switch {
 		case l.to == 2 && l.sent >= instant(faultBegins):
 			if len(l.arrived) > 0 {
-				t.Fatalf("seed %d: n2 is up: %+v", seed, l)
+				t.Fatalf("seed %d: the message %+v reached n2, want n2 to stay down", seed, l)
 			}
 		case l.sent >= instant(faultEnds) && !l.unaffected():
-			t.Fatalf("seed %d: not healed: %+v", seed, l)
+			t.Fatalf("seed %d: got the message %+v after healing, want it delivered once and on time", seed, l)
 		case l.sent >= instant(faultEnds):
 			after++
 		case inForce(l.sent) && !l.unaffected():
@@ -238,6 +240,7 @@ func TestHeal_EndsLinkFaultsButNotCrashes(t *testing.T) {
 		}
 	})
 	if least := deeptest.Of(160, 500); after < least || troubled < least {
-		t.Errorf("%d messages are struck, %d sent afterwards", troubled, after)
+		t.Errorf("%d messages were affected, and %d were sent after healing; want at least %d of each",
+			troubled, after, least)
 	}
 }

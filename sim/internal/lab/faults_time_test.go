@@ -34,14 +34,14 @@ func TestSlowCPU_DelaysStepsWithoutLosingMessages(t *testing.T) {
 		tight, before := 0, vtime.Time(0)
 		for _, at := range all.stepTimes(1) {
 			if apart := at.Sub(before); inForce(before) && apart < 4*ms {
-				t.Fatalf("seed %d: steps of n1 at %v and %v", seed, before, at)
+				t.Fatalf("seed %d: n1 took steps at %v and %v, want them at least 4ms apart", seed, before, at)
 			} else if inForce(before) && apart == 4*ms {
 				tight++
 			}
 			before = at
 		}
 		if tight < 100 {
-			t.Fatalf("seed %d: n1 was busy for %d steps only", seed, tight)
+			t.Fatalf("seed %d: n1 took %d steps back to back, want at least 100", seed, tight)
 		}
 		waited := 0
 		for _, l := range all.messages() {
@@ -49,14 +49,14 @@ func TestSlowCPU_DelaysStepsWithoutLosingMessages(t *testing.T) {
 				continue
 			}
 			if l.lost != 0 || len(l.arrived) != 1 || l.to != 1 && l.arrived[0] != l.sent.Add(latency) {
-				t.Fatalf("seed %d: %+v", seed, l)
+				t.Fatalf("seed %d: got the message %+v, want it delivered once, and late only to n1", seed, l)
 			}
 			if l.arrived[0] != l.sent.Add(latency) {
 				waited++
 			}
 		}
 		if waited < 100 {
-			t.Fatalf("seed %d: only %d messages had to wait", seed, waited)
+			t.Fatalf("seed %d: %d messages were queued, want at least 100", seed, waited)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestOverdueTimersComeFirst(t *testing.T) {
 		s.Cluster.Server.Raft.CheckQuorum = false
 		all := recordRun(t, s, seed)
 		if n := len(all.of(record.BecameCandidate)); n != 1 {
-			t.Fatalf("seed %d: n1 is deposed", seed)
+			t.Fatalf("seed %d: got %d elections, want only that of n1", seed, n)
 		}
 		var due vtime.Time
 		for _, r := range all.at(1) {
@@ -89,19 +89,20 @@ func TestOverdueTimersComeFirst(t *testing.T) {
 			case due == 0 || !stepKinds[r.Kind]:
 			case isHeartbeat(&r):
 				if r.At < due || r.At > due.Add(2*step) {
-					t.Fatalf("seed %d: a heartbeat at %v, due at %v", seed, r.At, due)
+					t.Fatalf("seed %d: got a heartbeat at %v, want it within two steps after %v", seed, r.At, due)
 				}
 				if r.At > due.Add(step) {
 					late++
 				}
 				due = r.At.Add(50 * ms)
 			case r.Kind != record.TimerFired && r.At > due.Add(step): // a leader's election timer fires without effect
-				t.Fatalf("seed %d: %v at %v, and a heartbeat due at %v", seed, r.Kind, r.At, due)
+				t.Fatalf("seed %d: n1 handled %v at %v, want the heartbeat that was due at %v first",
+					seed, r.Kind, r.At, due)
 			}
 		}
 	}
 	if late < 50 {
-		t.Errorf("only %d heartbeats were late", late)
+		t.Errorf("%d heartbeats were late, want at least 50", late)
 	}
 }
 
@@ -116,7 +117,7 @@ func TestSlowCPU_CrashDropsQueueButPauseKeepsIt(t *testing.T) {
 			begins, lasts := 1500*ms+vtime.Duration(seed)*ms, 100*ms
 			for _, at := range all.stepTimes(1) {
 				if at >= instant(begins) && at < instant(begins+lasts) {
-					t.Fatalf("seed %d: n1 acts at %v, in its %s", seed, at, do)
+					t.Fatalf("seed %d: n1 took a step at %v, during its %s", seed, at, do)
 				}
 			}
 			for _, l := range all.messages() {
@@ -125,7 +126,8 @@ func TestSlowCPU_CrashDropsQueueButPauseKeepsIt(t *testing.T) {
 					arrival := l.sent.Add(latency)
 					if do == "pause" || l.cause != frozen.LostServerDown || l.lost < instant(begins) ||
 						l.lost >= instant(begins+lasts) || len(l.arrived) > 0 || l.lost < arrival {
-						t.Fatalf("%s, seed %d: %+v", do, seed, l)
+						t.Fatalf("%s, seed %d: the message %+v was lost, want losses only while n1 is crashed",
+							do, seed, l)
 					}
 					if arrival < instant(begins) {
 						dropped++
@@ -133,11 +135,11 @@ func TestSlowCPU_CrashDropsQueueButPauseKeepsIt(t *testing.T) {
 				}
 			}
 			if after := all.during(begins+lasts, 2900*ms).stepTimes(1); len(after) < 50 {
-				t.Fatalf("%s, seed %d: n1 takes %d steps after it", do, seed, len(after))
+				t.Fatalf("%s, seed %d: n1 took %d steps after the fault, want at least 50", do, seed, len(after))
 			}
 		}
 		if lost := dropped > 20; lost != (do == "crash") {
-			t.Errorf("%s: %d messages are lost that waited", do, dropped)
+			t.Errorf("%s: %d queued messages were lost, want more than 20 only for a crash", do, dropped)
 		}
 	}
 }
@@ -155,7 +157,8 @@ func TestSlowCPU_CrashCancelsCurrentStep(t *testing.T) {
 		for _, l := range all.messages() {
 			if l.to == 2 && l.sent.Add(latency) > back {
 				if len(l.arrived) != 1 || l.arrived[0] != l.sent.Add(latency+step) {
-					t.Fatalf("back at %v, and the first message waits: %+v", back, l)
+					t.Fatalf("after the restart at %v, got the first message %+v, want it handled without queuing",
+						back, l)
 				}
 				break
 			}
@@ -201,26 +204,27 @@ func TestClockDrift_ScalesHeartbeatInterval(t *testing.T) {
 		{"fast", `{at = "1s", do = "clock_drift", node = "n1", drift = 0.25, for = "1s"}`, "", 0, 250},
 		{"slow", `{at = "1s", do = "clock_drift", node = "leader", drift = -0.5, for = "1s"}`, "", 0, -500},
 		{"several", `{at = "1s", do = "clock_drift", nodes = ["n1", "n2"], drift = 0.1, for = "1s"}`, "", 0, 100},
-		{"another's", `{at = "1s", do = "clock_drift", node = "n2", drift = 0.2, for = "1s"}`, "", 0, 0},
-		{"the last counts", `{at = "1s", do = "clock_drift", node = "n1", drift = 0.1, for = "1s"},
+		{"another server", `{at = "1s", do = "clock_drift", node = "n2", drift = 0.2, for = "1s"}`, "", 0, 0},
+		{"two faults", `{at = "1s", do = "clock_drift", node = "n1", drift = 0.1, for = "1s"},
 			{at = "1s", do = "clock_drift", node = "n1", drift = 0.3, for = "1s"}`, "", 0, 300},
-		{"by itself", "", "[clock]\ndrift = {min = 0.25, max = 0.25}", 250, 250},
-		{"its own", "", "[clock]\ndrift = {min = 0.25, max = 0.25}\n[[server]]\nname = \"n1\"\ndrift = -0.2",
+		{"cluster-wide drift", "", "[clock]\ndrift = {min = 0.25, max = 0.25}", 250, 250},
+		{"per-server drift", "", "[clock]\ndrift = {min = 0.25, max = 0.25}\n[[server]]\nname = \"n1\"\ndrift = -0.2",
 			-200, -200},
-		{"back to its own", `{at = "1s", do = "clock_drift", node = "n1", drift = 0.4, for = "1s"}`,
+		{"per-server drift after a fault", `{at = "1s", do = "clock_drift", node = "n1", drift = 0.4, for = "1s"}`,
 			"[[server]]\nname = \"n1\"\ndrift = -0.2", -200, 400},
 	} {
 		for seed := range uint64(5) {
 			s := steady(fixedTiming(t, 0, test.fault, test.more))
 			beats := recordRun(t, s, seed).heartbeats(1)
 			if len(beats) < 40 || beats[len(beats)-1] < instant(2800*ms) {
-				t.Fatalf("%s, seed %d: %d heartbeats", test.name, seed, len(beats))
+				t.Fatalf("%s, seed %d: got %d heartbeats, want at least 40, until 2.8s or later",
+					test.name, seed, len(beats))
 			}
 			for i := 1; i < len(beats); i++ {
 				went := clockAt(beats[i], test.usual, test.during) - clockAt(beats[i-1], test.usual, test.during)
 				if went < int64(50*ms) || went > int64(50*ms)+4 {
-					t.Fatalf("%s, seed %d: from %v to %v its clock goes on by %d ns", test.name, seed,
-						beats[i-1], beats[i], went)
+					t.Fatalf("%s, seed %d: from %v to %v, the leader's clock advanced by %d ns, want 50ms",
+						test.name, seed, beats[i-1], beats[i], went)
 				}
 			}
 		}
@@ -237,7 +241,7 @@ func TestClockDrift_ScalesElectionTimeout(t *testing.T) {
 		all := recordRun(t, fixedTiming(t, 0, fault, more), seed)
 		elections := all.during(faultBegins, 3*vtime.Second).of(record.BecamePreCandidate)
 		if len(elections) == 0 {
-			t.Fatalf("seed %d: nobody asks whether it could win", seed)
+			t.Fatalf("seed %d: no server started a pre-vote", seed)
 		}
 		heard := all.during(0, faultBegins+20*ms).at(elections[0].Server).of(record.Delivered)
 		return elections[0].At.Sub(heard[len(heard)-1].At)
@@ -245,13 +249,13 @@ func TestClockDrift_ScalesElectionTimeout(t *testing.T) {
 	for seed := range uint64(20) {
 		usual := waits(seed, "0.0")
 		if usual < 150*ms || usual > 300*ms {
-			t.Fatalf("seed %d: somebody asks after %v", seed, usual)
+			t.Fatalf("seed %d: the first pre-vote started after %v, want 150ms to 300ms", seed, usual)
 		}
 		for drift, want := range map[string]vtime.Duration{
 			"0.5": usual * 2 / 3, "-0.5": usual * 2, "0.25": usual * 4 / 5,
 		} {
 			if got := waits(seed, drift); got < want || got > want+2 {
-				t.Errorf("seed %d, drift %s: somebody asks after %v, want %v", seed, drift, got, want)
+				t.Errorf("seed %d, drift %s: the first pre-vote started after %v, want %v", seed, drift, got, want)
 			}
 		}
 	}
@@ -283,7 +287,8 @@ func TestClockJump_AdvancesOrDelaysTimers(t *testing.T) {
 				}
 			}
 			if jumped != 1 || beats[len(beats)-1] < instant(2*vtime.Second) {
-				t.Fatalf("%s at %v: %d heartbeats", test.jump, begins, len(beats))
+				t.Fatalf("%s at %v: got %d heartbeats, and %d intervals with the jump; want heartbeats until 2s, and 1",
+					test.jump, begins, len(beats), jumped)
 			}
 		}
 	}
@@ -300,14 +305,14 @@ func TestClockDrift_SampledFromRange(t *testing.T) {
 		duration := beats[1].Sub(beats[0])
 		durations[duration] = true
 		if duration < 50*ms*1000/1010 || duration > 50*ms*1000/980+1 {
-			t.Errorf("seed %d: heartbeats are %v apart", seed, duration)
+			t.Errorf("seed %d: heartbeats are %v apart, want 50ms with a drift of -0.02 to 0.01", seed, duration)
 		}
 		if duration > 50*ms {
 			slow++
 		}
 	}
 	if len(durations) < 39 || !near(slow, 40*2/3, 40) {
-		t.Errorf("of 40 clocks %d differ, %d are slow", len(durations), slow)
+		t.Errorf("of 40 clocks, %d are distinct and %d are slow, want at least 39 and about 26", len(durations), slow)
 	}
 }
 
@@ -327,13 +332,14 @@ election_timeout = {min = "100ms", max = "110ms"}`
 		for id := raft.ServerID(1); id <= 5; id++ {
 			all.syncs(id, func(began vtime.Time, takes vtime.Duration) {
 				if want := map[raft.ServerID]vtime.Duration{2: 7 * ms}[id]; takes != max(ms, want) {
-					t.Fatalf("seed %d: a sync of %v takes %v", seed, id, takes)
+					t.Fatalf("seed %d: a sync of %v took %v, want %v", seed, id, takes, max(ms, want))
 				}
 			})
 		}
 		elections := all.during(faultBegins, 3*vtime.Second).of(record.BecamePreCandidate)[0]
 		if elections.Server != 3 || elections.At > instant(vtime.Second+115*ms) {
-			t.Fatalf("seed %d: %v asks at %v, want n3", seed, elections.Server, elections.At)
+			t.Fatalf("seed %d: %v started the first pre-vote at %v, want n3 by 1.115s",
+				seed, elections.Server, elections.At)
 		}
 	}
 }
@@ -349,6 +355,6 @@ func TestRemoveNode_ShutsDownServerAfterFaultEnds(t *testing.T) {
 		"[expect]\nat_least = {retired = 1}\n")
 	var l Lab
 	if result := l.Run(s, 1, nil); result.Status != Pass {
-		t.Errorf("it ends %v", result.Status)
+		t.Errorf("got %v, want a pass", result.Status)
 	}
 }

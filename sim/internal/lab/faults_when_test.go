@@ -112,7 +112,7 @@ func checkInjection(t *testing.T, all recordedRun, c coverage.Condition, number 
 	i := all.indexOfMatch(c)
 	if i < 0 || all[i].Kind == record.Finished {
 		if began := all.began(number); began >= 0 {
-			t.Fatalf("%v: it begins at %v, though nothing met it", c, all[began].At)
+			t.Fatalf("%v: the fault started at %v, although no record matched", c, all[began].At)
 		}
 		return false
 	}
@@ -121,7 +121,7 @@ func checkInjection(t *testing.T, all recordedRun, c coverage.Condition, number 
 		j++
 	}
 	if all[j].Kind != record.FaultBegan || all[j].Number != number || all[j].At != all[i].At {
-		t.Fatalf("%v: met by %+v, after it (%d) comes\n%+v", c, all[i], j-i, all[j])
+		t.Fatalf("%v: %+v matched, but %d records later got\n%+v\nwant the start of the fault", c, all[i], j-i, all[j])
 	}
 	return true
 }
@@ -165,7 +165,7 @@ func TestTrigger_InjectsFaultRightAfterMatch(t *testing.T) {
 		}
 	}
 	if len(injected) < 105 {
-		t.Errorf("only %d marks were met", len(injected))
+		t.Errorf("%d coverage points triggered a fault, want at least 105", len(injected))
 	}
 }
 
@@ -190,7 +190,7 @@ func TestTwoFaultsOnOneCondition(t *testing.T) {
 		}
 		want := []record.Kind{record.FaultBegan, record.Crashed, record.FaultBegan, record.Paused}
 		if !slices.Equal(kinds, want) || all[i+4].At != all[i].At {
-			t.Fatalf("#%d: after %+v come %v", nth, all[i], kinds)
+			t.Fatalf("#%d: after %+v, got %v, want %v at the same time", nth, all[i], kinds, want)
 		}
 	}
 }
@@ -216,12 +216,12 @@ func TestTrigger_FaultOnOtherServerDoesNotInterruptStep(t *testing.T) {
 		i := all.indexOfMatch(coverage.Condition{What: coverage.OfKind(record.Sent), Server: 1, Nth: uint32(nth)})
 		want := undisturbed.remainingActions(i, 1)
 		if got := all.remainingActions(i, 1); !slices.Equal(got, want) {
-			t.Fatalf("#%d: n1 goes on with %d actions, want %d", nth, len(got), len(want))
+			t.Fatalf("#%d: the remaining actions of n1 are\n%+v, want\n%+v", nth, got, want)
 		}
 		remaining += len(want)
 	}
 	if remaining < 60 {
-		t.Errorf("only %d actions were still to be done", remaining)
+		t.Errorf("%d actions remained after the faults, want at least 60", remaining)
 	}
 }
 
@@ -243,20 +243,20 @@ func TestPause_MidStepDefersRemainingActions(t *testing.T) {
 		resumed := all.first(t, i, record.Resumed, 1)
 		for _, r := range all[i+1 : resumed].at(1) {
 			if actionKinds[r.Kind] || stepKinds[r.Kind] {
-				t.Fatalf("#%d: %v in the pause", nth, r.Kind)
+				t.Fatalf("#%d: n1 has a %v record during its pause", nth, r.Kind)
 			}
 		}
 		next := all[resumed+1:].at(1)
 		if got := next[:len(want)].withoutTimes(); !slices.Equal(got, want.withoutTimes()) {
-			t.Fatalf("#%d: after the pause come\n%+v, want\n%+v", nth, got, want.withoutTimes())
+			t.Fatalf("#%d: after the pause, got\n%+v, want\n%+v", nth, got, want.withoutTimes())
 		}
 		if nth > 8 && next[len(want)].Kind != record.TimerFired { // the 60ms pause exceeds the heartbeat interval
-			t.Fatalf("#%d: after what was owed comes %v, want a timer", nth, next[len(want)].Kind)
+			t.Fatalf("#%d: after the remaining actions, got %v, want a timer", nth, next[len(want)].Kind)
 		}
 		remaining += len(want)
 	}
 	if remaining < 60 {
-		t.Errorf("only %d actions were still to be done", remaining)
+		t.Errorf("%d actions remained after the pauses, want at least 60", remaining)
 	}
 }
 
@@ -289,7 +289,7 @@ func TestAfter_StartsFaultWhenPredecessorEnds(t *testing.T) {
 		}
 	}
 	if nobody := all[all.began(5)]; nobody.Text != "crash candidate"+frozen.FaultMissed {
-		t.Errorf("%+v", nobody)
+		t.Errorf("got %+v, want a fault without a target", nobody)
 	}
 }
 
@@ -313,7 +313,7 @@ func TestRestartAndResume_AffectOnlyTheirTarget(t *testing.T) {
 				want[2], want[4] = instant(1500*ms), instant(1500*ms)
 			}
 			if fmt.Sprint(at) != fmt.Sprint(want) {
-				t.Errorf("%s%s: they come back at %v, want %v", test.do, also, at, want)
+				t.Errorf("%s%s: the servers recovered at %v, want %v", test.do, also, at, want)
 			}
 		}
 	}
@@ -351,7 +351,7 @@ func TestSpareMajority_LeavesMajorityRunning(t *testing.T) {
 				}
 				next := all[began+1].Kind
 				if got := next == record.Crashed || next == record.Paused; got != test.struck {
-					t.Errorf("%+v, %s: %q, struck: %v", test, do, all[began].Text, got)
+					t.Errorf("%+v, %s: %q affected a server: %v, want %v", test, do, all[began].Text, got, test.struck)
 				}
 			}
 		}
@@ -380,11 +380,11 @@ func TestCandidateTarget_SelectsCurrentCandidate(t *testing.T) {
 			}
 		}
 		if !candidates[all[i].Server] || all[i+1].Kind != record.Crashed || all[i+1].Server != all[i].Server {
-			t.Fatalf("seed %d: %+v strikes, and %v stand", seed, all[i], candidates)
+			t.Fatalf("seed %d: got the fault %+v, want a crash of one of the candidates %v", seed, all[i], candidates)
 		}
 		injected++
 	}
 	if injected < 40 {
-		t.Errorf("only %d candidates were struck", injected)
+		t.Errorf("%d candidates crashed, want at least 40", injected)
 	}
 }

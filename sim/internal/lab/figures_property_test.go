@@ -72,7 +72,7 @@ func TestHarmlessCutShortensOutageByItsLength(t *testing.T) {
 		}
 	})
 	if compared == 0 {
-		t.Error("every cut has changed its run")
+		t.Error("every cut changed its run, so no runs were compared")
 	}
 }
 

@@ -54,10 +54,10 @@ func TestStressWithFollowerReads(t *testing.T) {
 			}
 		})
 		if r.Status != Pass {
-			t.Errorf("seed %d: %s %s", seed, r.Status, r.Failure())
+			t.Errorf("seed %d: got %s %s, want a pass", seed, r.Status, r.Failure())
 		}
 	}
 	if indexes < 100 {
-		t.Errorf("only %d read indexes arrived", indexes)
+		t.Errorf("%d ReadIndex responses arrived, want at least 100", indexes)
 	}
 }

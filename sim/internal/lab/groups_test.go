@@ -16,14 +16,18 @@ func TestScenario_LateHeartbeats(t *testing.T) {
 	for seed := uint64(1); seed <= deeptest.Of[uint64](1, 3); seed++ {
 		r := l.Run(builtIn(t, "late-heartbeats"), seed, nil)
 		if r.Status != Pass || r.Groups.Elections < 10*r.Groups.Count || r.Unavailable < 10*vtime.Second {
-			t.Errorf("seed %d: %v %v, %+v, no answer for %v", seed, r.Status, r.Unmet, r.Groups, r.Unavailable)
+			t.Errorf("seed %d: got %v %v with %+v, unavailable for %v; "+
+				"want a pass with at least 10 elections per group and 10s",
+				seed, r.Status, r.Unmet, r.Groups, r.Unavailable)
 		}
 		for _, fix := range []string{`groups.heartbeat = "100ms"`, `network.give_up = "10ms"`} {
 			fine := builtInWith(t, "late-heartbeats", fix)
 			fine.Expect.AtLeast, fine.Cluster.Duration = nil, vtime.Minute
 			r = l.Run(fine, seed, nil)
 			if r.Status != Pass || r.Groups.Elections > 2*r.Groups.Count || r.Ops.Answered() < r.Ops.Total {
-				t.Errorf("seed %d, %s: %v %v, %+v, %+v", seed, fix, r.Status, r.Unmet, r.Groups, r.Ops)
+				t.Errorf("seed %d, %s: got %v %v with %+v and %+v, "+
+					"want a pass with at most 2 elections per group and all requests completed",
+					seed, fix, r.Status, r.Unmet, r.Groups, r.Ops)
 			}
 		}
 	}
@@ -35,11 +39,11 @@ func TestScenario_ManyQueues(t *testing.T) {
 	t.Parallel()
 	var l Lab
 	if g := l.Run(builtIn(t, "many-queues"), 1, nil).Groups; g.Leaderless < 12_000 || g.Leaderless > 14_000 {
-		t.Errorf("%+v", g)
+		t.Errorf("got %+v, want 12000 to 14000 groups without a leader", g)
 	}
 	g := l.Run(builtInWith(t, "many-queues", "groups.one_log = true"), 1, nil).Groups
 	if g.Leaderless > 0 || g.Longest > 2600*ms {
-		t.Errorf("with one log: %+v", g)
+		t.Errorf("with one log: got %+v, want a leader in every group within 2.6s", g)
 	}
 }
 
@@ -81,6 +85,6 @@ raft.join_delay = "2s"
 fault = [{at = "1s", do = "add_node"}, {at = "1.5s", do = "crash", node = "follower", for = "1s"}]
 `)
 	if r := new(Lab).Run(s, 1, nil); r.Violation != nil || r.Groups.Leaderless > 0 {
-		t.Errorf("got %v and %+v", r.Violation, r.Groups)
+		t.Errorf("got the violation %v and %+v, want none and a leader in every group", r.Violation, r.Groups)
 	}
 }

@@ -73,7 +73,8 @@ func TestVerdict_ListsGuestLimitations(t *testing.T) {
 	}
 	if g := r.Guest; g.Protocol != "wrapped" || !slices.Equal(g.Without, []string{"retained_max", "snapshot_chunk"}) ||
 		len(g.Unchecked) != len(off) || !slices.Equal(r.names(check.Off), off) {
-		t.Errorf("got %+v, with the checks %q off", *g, r.names(check.Off))
+		t.Errorf("got %+v with the checks %q off, want wrapped without retained_max and snapshot_chunk, and %q off",
+			*g, r.names(check.Off), off)
 	}
 	verdict := verdictOf(t, &r)
 	for _, want := range append(off, "wrapped", "snapshot_chunk", "it has no heartbeats") {
@@ -102,14 +103,14 @@ func TestGuest_RandomNumbersDependOnSeedAndStart(t *testing.T) {
 		drawn = nil
 		new(Lab).Run(s, seed, nil)
 		if !slices.Equal(drawn, first) {
-			t.Errorf("seed %d: it draws %v, and then %v", seed, first, drawn)
+			t.Errorf("seed %d: the second run sampled %v, want %v", seed, drawn, first)
 		}
 		for _, number := range drawn {
 			all[number] = true
 		}
 	}
 	if starts := 2 * len(drawn); len(drawn) <= s.Cluster.Servers || len(all) != starts {
-		t.Errorf("%d starts have %d numbers", starts, len(all))
+		t.Errorf("%d starts sampled %d distinct numbers, want one each, including restarts", starts, len(all))
 	}
 }
 
@@ -152,6 +153,7 @@ fault = [{do = "crash", node = "n2", at = "1s", for = "100ms"}]
 		}
 	})
 	if applied < 5 || result.Violation != nil {
-		t.Errorf("started again, it applies %d entries before it hears from anybody: %+v", applied, result.Violation)
+		t.Errorf("after its restart, n2 applied %d entries before any message, with the violation %+v; "+
+			"want at least 5 and none", applied, result.Violation)
 	}
 }

@@ -145,12 +145,14 @@ func TestManualSteps_RandomStepsPassAndReproduce(t *testing.T) {
 			}
 			r := l.Run(steps, seed, nil)
 			if r.Status != Pass {
-				t.Errorf("%s@%d after %d: %v %v %v", s.Name, seed, event, r.Status, r.Violation, r.Unmet)
+				t.Errorf("%s@%d after %d: got %v (%v %v), want a pass",
+					s.Name, seed, event, r.Status, r.Violation, r.Unmet)
 				continue
 			}
 			kept := parse(t, "kept", string(l.Drawn(steps, seed).TOML()))
 			if again := l.Run(kept, seed, nil); again.Hash != r.Hash {
-				t.Errorf("%s@%d after %d: the kept scenario is another run", s.Name, seed, event)
+				t.Errorf("%s@%d after %d: the saved scenario has hash %v, want %v",
+					s.Name, seed, event, again.Hash, r.Hash)
 			}
 			l.RunUntil(s, seed, AfterEvent(event), nil)
 			before := l.hash
@@ -162,7 +164,7 @@ func TestManualSteps_RandomStepsPassAndReproduce(t *testing.T) {
 			for next := event + 1; walk.To(AfterEvent(next)).Result == nil; next += deeptest.Of[uint64](49, 7) {
 			}
 			if l.hash != r.Hash {
-				t.Errorf("%s@%d after %d: stops change the run", s.Name, seed, event)
+				t.Errorf("%s@%d after %d: with stops, got hash %v, want %v", s.Name, seed, event, l.hash, r.Hash)
 			}
 		}
 	}
@@ -188,10 +190,12 @@ func TestHalt_ReturnsCompleteServerState(t *testing.T) {
 				}
 				if c.Written.HardState != view.HardState || int(c.Applied) > len(h.Committed) ||
 					!c.Behind && (len(c.Held) > 0 || !reflect.DeepEqual(c.Disk, c.Written)) {
-					t.Errorf("%s after %d: %+v", s.Name, event, c)
+					t.Errorf("%s after %d: got the halted server %+v, "+
+						"want it to match the running server and its writes", s.Name, event, c)
 				}
 				if c.Node == nil && replayed(s, &c).View() != view {
-					t.Errorf("%s after %d: the inputs of %v lead to another state", s.Name, event, c.ID)
+					t.Errorf("%s after %d: replaying the inputs of %v does not reproduce its state",
+						s.Name, event, c.ID)
 				}
 			}
 		}
@@ -234,7 +238,8 @@ func TestManualSteps_ImpossibleStepFailsExpectation(t *testing.T) {
 		golden.Printf(t, "%s\n\t%s\n\tsummary: %s", steps, r.Unmet[0], r.UnmetExpectations[0].Summary)
 		r = new(Lab).Run(parse(t, "steps", "by_hand_may_end = true\n"+steps), 1, nil)
 		if (r.Status == Pass) != strings.HasPrefix(steps, "step") {
-			t.Errorf("%s, where it may end: %v %q", steps, r.Status, r.Unmet)
+			t.Errorf("%s, with by_hand_may_end: got %v %q, want a pass only for an impossible step",
+				steps, r.Status, r.Unmet)
 		}
 	}
 }
@@ -247,6 +252,6 @@ func TestManualSteps_DocumentedExamplePasses(t *testing.T) {
 	_, example, _ := strings.Cut(string(page), "```toml\n")
 	example, _, _ = strings.Cut(example, "```")
 	if r := new(Lab).Run(parse(t, "example", example), 1, nil); r.Status != Pass || r.Elections != 1 {
-		t.Errorf("%v with %d elections: %v", r.Status, r.Elections, r.Unmet)
+		t.Errorf("got %v with %d elections (%v), want a pass with 1", r.Status, r.Elections, r.Unmet)
 	}
 }

@@ -33,7 +33,8 @@ func TestUnsentScriptHint(t *testing.T) {
 			}
 		}
 		if (hint == "") != (test.want == nil) || strings.Contains(hint, "script[0]") {
-			t.Errorf("%s%s: got the hint %q", test.settings, test.requests, hint)
+			t.Errorf("%s%s: got the hint %q, want %q in it and not script[0]",
+				test.settings, test.requests, hint, test.want)
 		}
 		for _, word := range test.want {
 			if !strings.Contains(hint, word) {

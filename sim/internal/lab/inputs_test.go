@@ -24,7 +24,7 @@ func passingRecords(t *testing.T, text string, kind record.Kind) (records []reco
 		}
 	})
 	if r.Status != Pass {
-		t.Fatalf("%v, violation %+v", r.Status, r.Violation)
+		t.Fatalf("got %v with the violation %+v, want a pass", r.Status, r.Violation)
 	}
 	if again := l.Run(parse(t, "written", string(s.TOML())), 1, nil); again.Hash != r.Hash {
 		t.Errorf("the written scenario has trace %v, want %v", again.Hash, r.Hash)
@@ -92,7 +92,8 @@ func TestInvalidChangesAreRequestedAndRejected(t *testing.T) {
 	for _, r := range passingRecords(t, text, record.ChangeAsked) {
 		got[r.Membership] = true
 		if raft.Refusal(r.Number) != raft.NoMembership {
-			t.Errorf("(%v) is rejected with %v", r.Membership, raft.Refusal(r.Number))
+			t.Errorf("the change to (%v) was rejected with %v, want %v",
+				r.Membership, raft.Refusal(r.Number), raft.NoMembership)
 		}
 	}
 	all := raft.Servers(3)
@@ -135,7 +136,7 @@ func TestIndexesAndTermsFollowTheInitialSnapshot(t *testing.T) {
 func TestLosingTheInitialSnapshotViolatesDurability(t *testing.T) {
 	s := parse(t, "lost", fromSnapshot+`fault = [{at = "1us", do = "reinstall", node = "n3"}]`)
 	if r := new(Lab).Run(s, 1, nil); r.Status != Violated || r.Violation.Check != check.Durability {
-		t.Errorf("%v, violation %+v", r.Status, r.Violation)
+		t.Errorf("got %v with %+v, want a violation of durability", r.Status, r.Violation)
 	}
 }
 

@@ -75,28 +75,28 @@ func TestStatus_PrecedenceOfOutcomes(t *testing.T) {
 		want       Status
 	}{
 		{"as expected", "", Pass},
-		{"a conviction", lossy, Violated},
-		{"an expected conviction", lossy + "[expect]\nresult = \"fail\"\n", Pass},
-		{"by the judge expected", lossy + "[expect]\nresult = \"fail\"\ncheck = \"finished\"\n", Pass},
-		{"by another", lossy + "[expect]\nresult = \"fail\"\ncheck = \"agreement\"\n", Unmet},
-		{"no conviction where one is expected", "[expect]\nresult = \"fail\"\n", Unmet},
+		{"a violation", lossy, Violated},
+		{"an expected violation", lossy + "[expect]\nresult = \"fail\"\n", Pass},
+		{"the expected check", lossy + "[expect]\nresult = \"fail\"\ncheck = \"finished\"\n", Pass},
+		{"another check", lossy + "[expect]\nresult = \"fail\"\ncheck = \"agreement\"\n", Unmet},
+		{"no violation where one is expected", "[expect]\nresult = \"fail\"\n", Unmet},
 		{"too few leaders", "[expect]\nmin_leaders = 2\n", Unmet},
 		{"too many leaders", leaderCrash + "[expect]\nmax_leaders = 1\n", Unmet},
-		{"too few answers", leaderCrash + "[expect]\nmin_answered_ratio = 1.0\n", Unmet},
-		{"too long without an answer", lateAnswers + "max_unavailable = \"999999999ns\"\n", Unmet},
+		{"too few responses", leaderCrash + "[expect]\nmin_answered_ratio = 1.0\n", Unmet},
+		{"unavailable for too long", lateAnswers + "max_unavailable = \"999999999ns\"\n", Unmet},
 		{"as long as allowed", lateAnswers + "max_unavailable = \"1s\"\n", Pass},
-		{"nobody to answer", "num_clients = 0\nduration = \"1s\"\n[expect]\nmin_answered_ratio = 0.1\n",
+		{"a response ratio without clients", "num_clients = 0\nduration = \"1s\"\n[expect]\nmin_answered_ratio = 0.1\n",
 			Unmet},
 		{"no clients", "num_clients = 0\nduration = \"1s\"\n", Pass},
 		{"out of events", "max_events = 50\n", Undecided},
 		{"out of events when it has healed", "max_events = 2\n" + stuck, Undecided},
-		{"nothing answered", stuck, Unmet},
-		{"nothing answered, in a case of an older sim shrink",
+		{"no responses", stuck, Unmet},
+		{"no responses, in a case of an older sim shrink",
 			"# So it was.\n# This is what vote_once convicts, a lemma. Shrunk from it with seed 1.\n" + stuck, Pass},
-		{"stuck, but excused", stuck + noAnswers, Pass},
-		{"an excuse is no conviction", stuck + "[expect]\nresult = \"fail\"\n", Unmet},
-		{"an expectation is not excused", stuck + noAnswers + "min_leaders = 1\n", Unmet},
-		{"cut off for good", "[[fault]]\nat = \"50ms\"\ndo = \"isolate\"\nnode = \"n5\"\n", Pass},
+		{"stuck, but liveness is not required", stuck + noAnswers, Pass},
+		{"a waived check is no violation", stuck + "[expect]\nresult = \"fail\"\n", Unmet},
+		{"an expectation is not waived", stuck + noAnswers + "min_leaders = 1\n", Unmet},
+		{"isolated permanently", "[[fault]]\nat = \"50ms\"\ndo = \"isolate\"\nnode = \"n5\"\n", Pass},
 	} {
 		if r := l.Run(parse(t, "test", test.text), 1, nil); r.Status != test.want {
 			t.Errorf("%s: %s, want %s (%v %+v)", test.name, r.Status, test.want, r.Unmet, r.Violation)
@@ -150,7 +150,8 @@ func TestVerify_PassesOnlyOneRunToSink(t *testing.T) {
 		t.Fatal(Describe(difference))
 	}
 	if want := new(Lab).Run(s, 3, nil); seen != want.Records || result.Hash != want.Hash {
-		t.Errorf("%d records of %v were told, want %d of %v", seen, result.Hash, want.Records, want.Hash)
+		t.Errorf("the sink received %d records of the run %v, want %d of %v",
+			seen, result.Hash, want.Records, want.Hash)
 	}
 }
 

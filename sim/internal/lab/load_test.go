@@ -28,7 +28,7 @@ func TestReplication_SendsEachEntryAboutOnce(t *testing.T) {
 		answered   float64
 	}{
 		{"light requests", cluster + light, 1.05, 1},
-		{"at 80 % of the bandwidth", cluster + "[network]\nbandwidth = \"1MB\"\n" + heavy, 1.05, 1},
+		{"at 80% of the bandwidth", cluster + "[network]\nbandwidth = \"1MB\"\n" + heavy, 1.05, 1},
 		{"in order", cluster + "[network]\nbandwidth = \"1MB\"\nfifo = true\n" + heavy, 1.05, 1},
 		{"over long links", cluster + "[network]\nlatency = \"60ms\"\n" +
 			"[raft]\nelection_timeout = {min = \"500ms\", max = \"1s\"}\n" + light, 1.15, 1},
@@ -57,7 +57,7 @@ func TestReplication_SendsEachEntryAboutOnce(t *testing.T) {
 				t.Errorf("each entry is sent to each follower %.2f times, want at most %.2f", times, test.most)
 			}
 			if ratio := float64(answered) / float64(asked); asked != 1000*seeds || ratio < test.answered {
-				t.Errorf("%d requests, of which %.3f are answered, want %d and %.3f",
+				t.Errorf("got %d requests, of which %.3f completed, want %d and %.3f",
 					asked, ratio, 1000*seeds, test.answered)
 			}
 		})
@@ -75,7 +75,7 @@ func TestRestartedFollower_CatchesUpWithLargeBacklog(t *testing.T) {
 		l := Lab{Unread: onlyVerdict}
 		for seed := uint64(1); seed <= deeptest.Of[uint64](3, 20); seed++ {
 			if result := l.Run(s, seed, nil); result.Status != Pass {
-				t.Errorf("%sseed %d: %v", raft, seed, result.Status)
+				t.Errorf("%sseed %d: got %v, want a pass", raft, seed, result.Status)
 			}
 		}
 	}

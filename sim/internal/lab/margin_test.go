@@ -48,7 +48,7 @@ func TestMargin_NonNegativeExactlyWhenClusterHasLeader(t *testing.T) {
 		}
 	}
 	if seen[-1] < 20 || seen[0] < 20 {
-		t.Errorf("too few runs had a low margin: %v", seen)
+		t.Errorf("got the runs per margin %v, want at least 20 each for -1 and 0", seen)
 	}
 }
 

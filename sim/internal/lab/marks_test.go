@@ -141,8 +141,8 @@ func storm(t *testing.T, i int) *scenario.Scenario {
 
 // rare lists the coverage points that these scenarios seldom or never reach, with the reason.
 var rare = map[coverage.Mark]string{
-	coverage.ElectedLate:     "votes have to be under way for longer than the next election takes",
-	coverage.SnapshotKeptLog: "a leader has to know less of a log than it holds, and have none so far back",
+	coverage.ElectedLate:     "votes must stay in flight for longer than the next election takes",
+	coverage.SnapshotKeptLog: "a leader must underestimate a follower's log, and have compacted those entries",
 }
 
 // TestEveryMarkOccursInSomeRun checks that every coverage point can be reached by some scenario.
@@ -155,7 +155,7 @@ func TestEveryMarkOccursInSomeRun(t *testing.T) {
 		for seed := range deeptest.Of[uint64](6, 20) {
 			r := l.Run(s, seed, nil)
 			if r.Violation != nil {
-				t.Errorf("storm %d, seed %d: %v", i, seed, r.Violation)
+				t.Errorf("scenario %d, seed %d: got the violation %v, want none", i, seed, r.Violation)
 			}
 			all.Add(&r.Marks)
 		}
@@ -202,12 +202,12 @@ workload.script = [
 	}
 	for _, m := range all.Unseen(coverage.All()) {
 		if rare[m] == "" && !slices.Contains(others, m) {
-			t.Errorf("no run has %v", m)
+			t.Errorf("no run reached the coverage point %v", m)
 		}
 	}
 	for m := range rare {
 		if all[m] > 3 {
-			t.Errorf("%v is not so rare: it occurred %d times", m, all[m])
+			t.Errorf("%v is listed as rare, but occurred %d times, want at most 3", m, all[m])
 		}
 	}
 }
@@ -225,12 +225,12 @@ func TestTrigger_AcceptsOnlySubjectsOfItsRecordKind(t *testing.T) {
 			servers[r.Kind] = servers[r.Kind] || coverage.ServerOf(r) != raft.None
 			inSession := r.Kind == record.Applied // may have a client, but triggers match only its server
 			if has := r.Client != 0; !inSession && takes(r.Kind, "c1") != has {
-				t.Errorf("%s: %v has a client: %v, and conditions want %v", name, r.Kind, has, !has)
+				t.Errorf("%s: %v: a trigger accepts a client: %v, want %v", name, r.Kind, !has, has)
 			}
 		})
 		for kind, has := range servers {
 			if takes(kind, "n1") != has {
-				t.Errorf("%s: %v has a server: %v, and conditions want %v", name, kind, has, !has)
+				t.Errorf("%s: %v: a trigger accepts a server: %v, want %v", name, kind, !has, has)
 			}
 		}
 	}
@@ -295,7 +295,7 @@ func TestCoverage_MessageCountsMatchTrace(t *testing.T) {
 	if all[coverage.DeliveredTwice] == 0 || all[coverage.Overtaken] == 0 ||
 		all[coverage.FromEarlierLife] == 0 || all[coverage.ToLaterLife] == 0 ||
 		all[coverage.MessageSlow] == 0 || all[coverage.MessageLate] == 0 {
-		t.Error("the runs are too tame")
+		t.Error("the runs lack duplicated, reordered, slow, late, or pre-restart messages, want some of each")
 	}
 }
 
@@ -349,7 +349,8 @@ func TestCoverage_ReadCountsMatchTrace(t *testing.T) {
 			r := l.Run(s, seed, tally.observe)
 			got := [...]uint64{r.Marks[coverage.ReadAnswered], r.Marks[coverage.ReadDropped]}
 			if got != [...]uint64{tally.answered, tally.dropped} || tally.unknown > 0 {
-				t.Errorf("reads %d, seed %d: the marks say %d, want %+v", how, seed, got, tally)
+				t.Errorf("reads %d, seed %d: coverage counts %d completed and dropped reads, want %+v",
+					how, seed, got, tally)
 			}
 			dropped += tally.dropped
 			rounds += r.Marks[coverage.ReadAfterRound]
@@ -357,7 +358,8 @@ func TestCoverage_ReadCountsMatchTrace(t *testing.T) {
 		}
 	}
 	if dropped == 0 || rounds == 0 || leases[server.ReadLease] == 0 || leases[server.ReadIndex] != 0 {
-		t.Errorf("%d reads dropped, %d after a round, by lease %v", dropped, rounds, leases)
+		t.Errorf("got %d dropped reads, %d after a round, and the lease reads per mode %v; "+
+			"want some of each, and none of the last with ReadIndex", dropped, rounds, leases)
 	}
 }
 

@@ -23,11 +23,12 @@ func TestMemory_DoesNotGrowWithRunLength(t *testing.T) {
 		var l Lab
 		result := l.Run(s, 1, nil)
 		if result.Status != Pass || result.Ops.Answered() < minutes*8000 {
-			t.Fatalf("%d minutes: %v, %d answered", minutes, result.Status, result.Ops.Answered())
+			t.Fatalf("%d minutes: got %v with %d responses, want a pass with at least 8000 per minute",
+				minutes, result.Status, result.Ops.Answered())
 		}
 		for _, v := range result.Checks {
 			if v.Check == check.Linearizability && v.Exercised < uint64(result.Ops.Answered()) {
-				t.Errorf("%d of %d answers were judged", v.Exercised, result.Ops.Answered())
+				t.Errorf("%d of %d responses were checked, want all", v.Exercised, result.Ops.Answered())
 			}
 		}
 		var heap runtime.MemStats
@@ -41,7 +42,7 @@ func TestMemory_DoesNotGrowWithRunLength(t *testing.T) {
 	short, long := held(minutes), held(5*minutes)
 	t.Logf("after %d minutes %d KB, after %d minutes %d KB", minutes, short>>10, 5*minutes, long>>10)
 	if long > short+short/5 {
-		t.Errorf("the heap grew from %d to %d bytes", short, long)
+		t.Errorf("the heap grew from %d to %d bytes, want at most 20%% more", short, long)
 	}
 }
 
@@ -61,12 +62,12 @@ caller.distinct_snapshots = %t
 workload = {requests_per_client = 80, mix = {write = 1}, keys = {count = 40}, value_size = "10KB"}`, distinct))
 		before, l := heap(), new(Lab)
 		if r := l.Run(s, 1, nil); r.Status != Pass {
-			t.Fatalf("the run is %v: %v", r.Status, r.Violation)
+			t.Fatalf("got %v (%v), want a pass", r.Status, r.Violation)
 		}
 		defer runtime.KeepAlive(l)
 		return heap() - before
 	}
 	if distinct, equal := held(true), held(false); equal > distinct/2 {
-		t.Errorf("equal snapshots take %d KB, and distinct ones %d KB", equal>>10, distinct>>10)
+		t.Errorf("equal snapshots take %d KB, want at most half the %d KB of distinct ones", equal>>10, distinct>>10)
 	}
 }

@@ -22,7 +22,7 @@ func TestLab_ReuseAfterStop(t *testing.T) {
 		used.RunUntil(s, seed, AfterEvent(1+seed*7%500), nil)
 		got, want := used.Run(s, seed+1, nil), new(Lab).Run(s, seed+1, nil)
 		if !reflect.DeepEqual(got, want) {
-			t.Fatalf("seed %d: %+v, in a new lab %+v", seed, got, want)
+			t.Fatalf("seed %d: got %+v, want %+v as in a new Lab", seed, got, want)
 		}
 		until := Stop{}
 		again := used.RunUntil(s, seed+1, until, nil)
@@ -30,7 +30,7 @@ func TestLab_ReuseAfterStop(t *testing.T) {
 			t.Fatalf("seed %d: without a stop %+v, want %+v", seed, again.Result, want)
 		}
 		if other := new(Lab).RunUntil(s, seed+1, until, nil); !reflect.DeepEqual(again, other) {
-			t.Fatalf("seed %d: the state of a used lab is not that of a new one", seed)
+			t.Fatalf("seed %d: got the state %+v, want %+v as in a new Lab", seed, again, other)
 		}
 	}
 }
@@ -41,11 +41,11 @@ func TestRunUntil_ReportsOnlyDetectedViolation(t *testing.T) {
 	s := parse(t, "lossy", "duration = \"2s\"\nsettle = \"off\"\n[network]\nloss = 1.0\n")
 	before, _ := Until("1999ms")
 	if m := new(Lab).RunUntil(s, 1, before, nil); m.Violation != nil || m.World.Violation != nil {
-		t.Errorf("before the end: %+v", m.Violation)
+		t.Errorf("before the end: got the violations %+v and %+v, want none", m.Violation, m.World.Violation)
 	}
 	m := new(Lab).RunUntil(s, 1, Stop{}, nil)
 	if m.Violation == nil || m.Result.Status != Violated {
-		t.Fatalf("at the end: %+v", m)
+		t.Fatalf("at the end: got %+v, want a violation", m)
 	}
 	want := inspect.Conviction{
 		Check: "finished", Kind: "run", Event: m.Violation.Event, TimeNS: 2e9,
@@ -57,7 +57,7 @@ func TestRunUntil_ReportsOnlyDetectedViolation(t *testing.T) {
 	var text strings.Builder
 	if err := m.World.WriteText(&text, 0); err != nil ||
 		!strings.Contains(strings.Join(strings.Fields(text.String()), " "), want.Message) {
-		t.Errorf("the text does not say it: %v\n%s", err, &text)
+		t.Errorf("got the error %v, want none and %q in\n%s", err, want.Message, &text)
 	}
 	golden.Printf(t, "%s", &text)
 }

@@ -29,14 +29,14 @@ for = "4s"
 				s := parse(t, "f", fmt.Sprintf("protocol = %q\n", protocol)+fmt.Sprintf(text, do, nodes))
 				r := new(Lab).Run(s, 1, nil)
 				_, longest := r.Numbers.WithoutLeader()
-				for what, got := range map[string]vtime.Duration{"answered": r.Unavailable, "able to commit": longest} {
+				for what, got := range map[string]vtime.Duration{"unavailable": r.Unavailable, "no leader": longest} {
 					if got < least || got > least+1200*vtime.Millisecond {
-						t.Errorf("%s, %s %s: nobody was %s for %v", protocol, do, nodes, what, got)
+						t.Errorf("%s, %s %s: %s for %v, want %v to 1.2s more", protocol, do, nodes, what, got, least)
 					}
 				}
 				from := r.UnavailableFrom.Sub(0)
 				if late := from - 2*vtime.Second; least > 0 && max(late, -late) > 100*vtime.Millisecond {
-					t.Errorf("%s, %s %s: that began at %v", protocol, do, nodes, from)
+					t.Errorf("%s, %s %s: the outage began at %v, want 2s ± 100ms", protocol, do, nodes, from)
 				}
 			}
 		}

@@ -71,7 +71,7 @@ func TestPreloadDoesNotMeetMinAnsweredRatio(t *testing.T) {
 	const crash = `fault=[{at="2500ms",do="crash",nodes=["n1","n2","n3"]}]`
 	for _, expect := range []string{"expect={}", "expect.min_answered_ratio=0.01", "expect.min_answered_ratio=0.9"} {
 		if r := new(Lab).Run(recoveryCase(t, "timed", expect), 1, nil); r.Status != Pass {
-			t.Errorf("%s, without faults: %v", expect, r.Status)
+			t.Errorf("%s, without faults: got %v, want a pass", expect, r.Status)
 		}
 		r := new(Lab).Run(recoveryCase(t, "timed", expect, crash, "workload.route=discover"), 1, nil)
 		if r.Status != Unmet || r.Ops.OK == 0 {
@@ -91,7 +91,8 @@ func TestReadAndWriteLatency(t *testing.T) {
 	n := runFigure(t, "ycsb", "raft.reads=lease", "num_clients=1", "storage.fsync=1ms").jsonNumbers()
 	// A lease read takes one round trip of 4ms. A write takes two, and a sync.
 	if n.Reads.P50 != 4*ms || n.Writes.P50 != 9*ms || n.Reads.Answers+n.Writes.Answers != n.Due {
-		t.Errorf("reads %+v and writes %+v of %d requests", n.Reads, n.Writes, n.Due)
+		t.Errorf("got the reads %+v and writes %+v, want a p50 of 4ms and 9ms, and %d requests in all",
+			n.Reads, n.Writes, n.Due)
 	}
 }
 
@@ -105,7 +106,7 @@ func TestBackgroundPoolIsNotMeasured(t *testing.T) {
 	}
 	alone := runFigure(t, "bulk-writers", "workload.pool[1].num_clients=0")
 	if with, without := r.Numbers.Latency.P99, alone.Numbers.Latency.P99; with < 4*without {
-		t.Errorf("the p99 is %v with the writers, and %v without", with, without)
+		t.Errorf("got a p99 of %v with the writers, want at least 4 times the %v without", with, without)
 	}
 }
 
@@ -160,7 +161,8 @@ func TestEstimatedRequestsDoNotExcuseLiveness(t *testing.T) {
 		var l Lab
 		r := l.Run(s.Scenario, 1, nil)
 		if e := world.ExcuseOf(l.world, s.Cluster, l.world.Started()); e.Why != "" || Extended(&r) == 0 {
-			t.Errorf("%s: the excuse is %q, and the run waits %v for a leader", load, e.Why, Extended(&r))
+			t.Errorf("%s: got the excuse %q and an extension of %v, want no excuse and an extension",
+				load, e.Why, Extended(&r))
 		}
 	}
 }
@@ -199,7 +201,8 @@ func TestRandomPools(t *testing.T) {
 		})
 		if o := r.omissions(); r.Status != Pass || AllAnswers(&r) != r.Ops.Answered() ||
 			min(o.Refused, o.Unknown, o.Unfinished, r.Ops.Pending) < 0 {
-			t.Fatalf("%v: %v, with %+v and %+v", r.Status, r.Violation, r.Ops, o)
+			t.Fatalf("got %v (%v) with %+v and %+v, want a pass with consistent counts",
+				r.Status, r.Violation, r.Ops, o)
 		}
 		if len(sent) > s.Cluster.Requests() {
 			t.Fatalf("%d requests exceed the estimate of %d", len(sent), s.Cluster.Requests())
@@ -212,7 +215,7 @@ func TestRandomPools(t *testing.T) {
 			t.Fatal(err)
 		}
 		if again := l.Run(saved, seed, nil); again.Hash != r.Hash || !reflect.DeepEqual(again.pools, r.pools) {
-			t.Fatalf("the saved scenario has another run:\n%s", r.Record(s))
+			t.Fatalf("the saved scenario has hash %v, want %v and the same pools:\n%s", again.Hash, r.Hash, r.Record(s))
 		}
 	})
 }

@@ -17,7 +17,7 @@ func leadersOf(t *testing.T, text string, seed uint64) (leaders []raft.ServerID)
 		}
 	})
 	if r.Status != Pass {
-		t.Errorf("seed %d: %v: %v", seed, r.Status, r.Violation)
+		t.Errorf("seed %d: got %v (%v), want a pass", seed, r.Status, r.Violation)
 	}
 	return leaders
 }

@@ -53,7 +53,7 @@ func saveFailure(t *testing.T, text string, seed uint64) string {
 	if err != nil {
 		t.Error(err)
 	}
-	return fmt.Sprintf("to see the smallest world that fails:\n\ngo run raftkv/sim -scenario %s -seed %d\n\n%s",
+	return fmt.Sprintf("to run the minimal failing scenario:\n\ngo run raftkv/sim -scenario %s -seed %d\n\n%s",
 		path, seed, text)
 }
 
@@ -79,7 +79,7 @@ func TestCheckScenarios_SavesMinimalFailingScenario(t *testing.T) {
 	output, err := test.CombinedOutput()
 	line := regexp.MustCompile(`(?m)^ *go run raftkv/sim -scenario (\S+) -seed (\d+)$`).FindSubmatch(output)
 	if err == nil || line == nil {
-		t.Fatalf("%v, and no line to paste in\n%s", err, output)
+		t.Fatalf("got the error %v, want a failure with a command to reproduce it in\n%s", err, output)
 	}
 	s, err := scenario.Load(string(line[1]))
 	if err != nil {

@@ -35,7 +35,7 @@ func TestGeneratedScenariosPass(t *testing.T) {
 			}
 		})
 		if r.Status != Pass {
-			t.Fatalf("%s %+v, %v", r.Status, r.Violation, r.Ending)
+			t.Fatalf("got %s (%+v) with the ending %v, want a pass", r.Status, r.Violation, r.Ending)
 		}
 		if again := new(Lab).Run(s, seed, nil); again.Hash != r.Hash {
 			t.Fatalf("the first run has hash %v, the second %v", r.Hash, again.Hash)
@@ -56,7 +56,8 @@ func TestGeneratedScenariosPass(t *testing.T) {
 	})
 	t.Logf("%d runs, %d recovered in the healing phase, %d with liveness waived", runs, recovered, waived)
 	if runs >= 100 && (recovered < runs/10 || waived > runs/5) {
-		t.Error("too few runs check liveness")
+		t.Errorf("of %d runs, %d recovered and %d waived a check, want at least 10%% and at most 20%%",
+			runs, recovered, waived)
 	}
 }
 

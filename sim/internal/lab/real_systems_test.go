@@ -241,7 +241,7 @@ func TestAddRequires(t *testing.T) {
 			fault = [{at = "500ms", do = "crash", nodes = %s}, {at = "1s", do = "add_node"}]`,
 			c.servers, c.requires, c.down) + steadyLoad
 		if requests, _ := recordsOf(t, text, 1, record.ChangeAsked); requests[0].Success != c.accepted {
-			t.Errorf("%+v: got accepted = %v", c, requests[0].Success)
+			t.Errorf("%+v: got accepted = %v, want %v", c, requests[0].Success, c.accepted)
 		}
 	}
 }
@@ -295,7 +295,7 @@ func TestRemovedLeader(t *testing.T) {
 	} {
 		text := fmt.Sprintf("raft.removed_leader = %q\nfault = [%s]", c.removed, c.faults) + etcdTimers + steadyLoad
 		if _, r := recordsOf(t, text, 1); (r.Unavailable > 800*vtime.Millisecond) != c.failsOver {
-			t.Errorf("%+v: %v unavailable", c, r.Unavailable)
+			t.Errorf("%+v: unavailable for %v, want more than 800ms only with a failover", c, r.Unavailable)
 		}
 	}
 }

@@ -57,7 +57,8 @@ func recordRun(t testing.TB, s *scenario.Scenario, seed uint64) recordedRun {
 	used.all = used.all[:0]
 	r := used.Run(s, seed, func(r *record.Record) { used.all = append(used.all, *r) })
 	if r.Violation != nil || r.Ending.CutShort() {
-		t.Fatalf("seed %d: %v, %+v", seed, r.Ending, r.Violation)
+		t.Fatalf("seed %d: got the ending %v and the violation %+v, want a complete run with none",
+			seed, r.Ending, r.Violation)
 	}
 	return slices.Clone(used.all)
 }

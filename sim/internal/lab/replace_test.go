@@ -14,6 +14,7 @@ fault = [{at = "500ms", do = "replace_node", nodes = ["n2", "n4"]}, {at = "8s", 
 workload = {requests_per_client = 200, think_time = "50ms"}
 `), 1, nil)
 	if done := r.Marks[coverage.ChangeDone]; done != 2 || len(r.Hints) > 0 || len(r.Spared) > 0 {
-		t.Errorf("%d changes are done; %q, spared %q", done, r.Hints, r.Spared)
+		t.Errorf("got %d completed changes, the hints %q, and the skipped targets %q; want 2 and none of either",
+			done, r.Hints, r.Spared)
 	}
 }

@@ -56,7 +56,7 @@ func TestVerdict_ListsViolationsByCategory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if line.Violation.Check != "vote_once" || line.Violation.Kind != "lemma" {
-		t.Errorf("the JSON has %+v", line.Violation)
+		t.Errorf("the JSON has the violation %+v, want vote_once of the kind lemma", line.Violation)
 	}
 	want := []violation{
 		{"vote_once", "lemma", "so it is"}, {"commit_durable", "lemma", "what follows"},
@@ -131,6 +131,6 @@ func TestVerdict_ListsClientVisibleViolationOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := strings.Count(strings.Join(strings.Fields(text.String()), " "), "no order explains it"); n != 1 {
-		t.Errorf("told %d times:\n%s", n, text.String())
+		t.Errorf("the verdict lists the violation %d times, want 1:\n%s", n, text.String())
 	}
 }

@@ -19,8 +19,8 @@ func expectSameRun(t *testing.T, l *Lab, s *scenario.Scenario, seed uint64, want
 		t.Fatalf("%v\n%s", err, text)
 	}
 	if got := l.Run(again, seed, nil); got.Hash != want.hash || got.Status != want.status {
-		t.Fatalf("seed %d: %v %v, resolved %v %v\n%s",
-			seed, want.hash, want.status, got.Hash, got.Status, text)
+		t.Fatalf("seed %d: the resolved scenario gives %v %v, want %v %v\n%s",
+			seed, got.Hash, got.Status, want.hash, want.status, text)
 	}
 }
 

@@ -62,7 +62,7 @@ func TestScenarios_FailWithoutTheirFaultOrSetting(t *testing.T) {
 		s := builtInWith(t, test.name, test.set)
 		for seed := uint64(1); seed <= 3; seed++ {
 			if r := l.Run(s, seed, nil); r.Status == Pass || r.Status == Undecided {
-				t.Errorf("%s with %s: seed %d is %s", test.name, test.set, seed, r.Status)
+				t.Errorf("%s with %s, seed %d: got %s, want a failure", test.name, test.set, seed, r.Status)
 			}
 		}
 	}
@@ -75,16 +75,16 @@ func TestScenario_DisruptiveServer(t *testing.T) {
 		for i := range 5 {
 			from := 500*ms + vtime.Duration(i)*vtime.Second
 			if all.during(from, from+700*ms).at(5).of(record.BecamePreCandidate) == nil {
-				return fmt.Sprintf("n5 does not ask while it is cut off the %d. time", i+1)
+				return fmt.Sprintf("n5 started no pre-vote during isolation %d", i+1)
 			}
 		}
 		for _, r := range all {
 			if r.Term > 1 && r.Kind != record.Sent && r.Kind != record.Lost && r.Kind != record.Delivered {
-				return fmt.Sprintf("%v has %v in term %d", r.Server, r.Kind, r.Term)
+				return fmt.Sprintf("%v has a %v record in term %d, want only term 1", r.Server, r.Kind, r.Term)
 			}
 		}
 		if n := all.answers(); n != r.Ops.Total {
-			return fmt.Sprintf("%d of %d are answered", n, r.Ops.Total)
+			return fmt.Sprintf("%d of %d requests completed, want all", n, r.Ops.Total)
 		}
 		return ""
 	})
@@ -100,19 +100,20 @@ func TestScenario_DeafServer(t *testing.T) {
 		down := leader.at(1).of(record.BecameFollower)
 		switch {
 		case follower.at(5).of(record.BecamePreCandidate) == nil:
-			return "n5 does not ask while it is deaf"
+			return "n5 started no pre-vote while it could not receive"
 		case all.at(5).during(0, 5*vtime.Second).of(record.BecameCandidate) != nil:
-			return "n5 stands"
+			return "n5 started an election while it could not receive"
 		case follower.answers() == 0 || follower.of(record.BecameFollower).at(1) != nil:
-			return "n1 does not lead on"
+			return "n1 stopped serving while n5 could not receive"
 		case down == nil || down[0].Term != 1 || down[0].At > instant(5*vtime.Second+700*ms):
-			return "n1 does not step down in its own term"
+			return fmt.Sprintf("n1 became a follower as %+v, want it to step down in term 1 by 5.7s", down)
 		case leader.during(0, down[0].At.Sub(0)).of(record.BecamePreCandidate) != nil:
-			return "somebody stands while n1 leads"
+			return "a server started a pre-vote while n1 was still leader"
 		case leader.of(record.BecameLeader) == nil || leader.of(record.BecameLeader).at(1) != nil:
-			return "nobody else leads"
+			return fmt.Sprintf("got the elections %+v while n1 could not receive, want only other servers to win",
+				leader.of(record.BecameLeader))
 		case leader.during(7*vtime.Second, 8*vtime.Second).answers() == 0:
-			return "nobody is answered while n1 is deaf"
+			return "no request completed from 7s to 8s, while n1 could not receive"
 		}
 		return ""
 	})
@@ -131,7 +132,8 @@ func TestScenario_MixedOptions(t *testing.T) {
 				asked[r.Server] = true
 			case record.BecameCandidate:
 				if asks := r.Server > 2; asked[r.Server] != asks {
-					return fmt.Sprintf("%v stands in term %d: it has asked: %v", r.Server, r.Term, asked[r.Server])
+					return fmt.Sprintf("%v started an election in term %d after a pre-vote: %v, want %v",
+						r.Server, r.Term, asked[r.Server], asks)
 				}
 				asked[r.Server] = false
 				elections[min(1, r.Server/3)]++
@@ -141,7 +143,7 @@ func TestScenario_MixedOptions(t *testing.T) {
 				asked[r.Server] = false
 				switch led := leads[r.Server]; {
 				case led == r.Term && (r.Server == 1 || r.Server == 3):
-					return fmt.Sprintf("%v steps down in term %d, which it leads", r.Server, r.Term)
+					return fmt.Sprintf("%v stepped down in its own term %d without CheckQuorum", r.Server, r.Term)
 				case led == r.Term:
 					quit++
 				case led != 0:
@@ -155,10 +157,11 @@ func TestScenario_MixedOptions(t *testing.T) {
 		return ""
 	})
 	if quit == 0 || deposed[1] == 0 || deposed[3] == 0 {
-		t.Errorf("%d stepped down by themselves, those deposed are %v", quit, deposed)
+		t.Errorf("%d leaders stepped down on their own, and the depositions per server are %v; "+
+			"want some, also for n1 and n3", quit, deposed)
 	}
 	if elections[0] == 0 || elections[1] == 0 {
-		t.Errorf("%d stood without asking, %d having asked", elections[0], elections[1])
+		t.Errorf("got %d elections without a pre-vote and %d with one, want some of each", elections[0], elections[1])
 	}
 }
 
@@ -173,13 +176,13 @@ func TestScenario_StaleRead(t *testing.T) {
 		refused := all.at(1).of(record.Refused)
 		switch {
 		case gone == nil:
-			return "nobody knows that the value is gone"
+			return "no client saw the key missing before 4s"
 		case cut.at(1).of(record.TakenToRead) == nil:
-			return "n1 does not take the read"
+			return "n1 accepted no read while it was isolated"
 		case cut.at(1).of(record.Answered) != nil:
-			return "n1 answers"
+			return "n1 responded while it was isolated"
 		case len(refused) != 1 || refused[0].At < instant(5*vtime.Second):
-			return "n1 does not refuse the read when it is back"
+			return fmt.Sprintf("n1 rejected %+v, want one read after the isolation", refused)
 		}
 		return ""
 	})
@@ -193,9 +196,9 @@ func TestScenario_LeaseDrift(t *testing.T) {
 		stale := all.at(1).of(record.TakenToRead)
 		switch {
 		case r.Violation == nil || r.Violation.Check.String() != "read_current":
-			return "nobody is convicted of the read"
+			return fmt.Sprintf("got the violation %v, want read_current", r.Violation)
 		case gone == nil || stale == nil || gone[0].At > stale[0].At:
-			return "the value is not gone yet"
+			return "n2 did not respond to the delete before n1 accepted the read"
 		}
 		return ""
 	})
@@ -229,11 +232,11 @@ func TestLeasesWithinRho(t *testing.T) {
 				}
 			})
 			if (r.Violation != nil) != violated {
-				t.Errorf("rho = %s, seed %d: %+v", rho, seed, r.Violation)
+				t.Errorf("rho = %s, seed %d: got the violation %+v, want one: %v", rho, seed, r.Violation, violated)
 			}
 		}
 		if alone == 0 {
-			t.Errorf("rho = %s: n1 answers nobody when it is cut off", rho)
+			t.Errorf("rho = %s: n1 served no read while it was isolated", rho)
 		}
 	}
 }
@@ -248,11 +251,11 @@ func TestScenario_TransferUnderLoad(t *testing.T) {
 			asked := all[all.began(number)].At
 			soon := led.during(asked.Sub(0), asked.Sub(0)+140*ms)
 			if soon == nil {
-				return fmt.Sprintf("nobody leads soon after transfer %d", number)
+				return fmt.Sprintf("no leader was elected within 140ms of transfer %d", number)
 			}
 		}
 		if r.Ops.Answered() != 600 {
-			return fmt.Sprintf("%d of 600 are answered", r.Ops.Answered())
+			return fmt.Sprintf("%d requests completed, want 600", r.Ops.Answered())
 		}
 		return ""
 	})
@@ -271,9 +274,10 @@ func TestScenario_LargeCluster(t *testing.T) {
 			votes, led := map[raft.ServerID]bool{}, down.of(record.BecameLeader)
 			switch {
 			case len(down.of(record.Crashed)) != 31 || all.of(record.BecameLeader)[0].Server != 1:
-				return "not 31 crash with the leader"
+				return fmt.Sprintf("%d servers crashed, want 31, including the leader n1", len(down.of(record.Crashed)))
 			case led == nil || down.answers() == 0:
-				return "the 32 that are left elect nobody, or answer nobody"
+				return fmt.Sprintf("the other 32 servers elected %d leaders and completed %d requests, "+
+					"want some of each", len(led), down.answers())
 			}
 			for _, d := range all.of(record.Delivered) {
 				if d.Message == raft.RequestVoteResponse && d.Success && d.Term == led[0].Term &&
@@ -282,7 +286,8 @@ func TestScenario_LargeCluster(t *testing.T) {
 				}
 			}
 			if len(votes) < 31 {
-				return fmt.Sprintf("%v leads with %d votes of others", led[0].Server, len(votes))
+				return fmt.Sprintf("%v became leader with %d votes from others, want at least 31",
+					led[0].Server, len(votes))
 			}
 			return ""
 		}
@@ -337,16 +342,17 @@ func TestChaos_SamplesEveryOptionCombination(t *testing.T) {
 	}
 	for m, times := range drawn {
 		if m.reads == server.ReadLease && m.stay != "all" || times < 25 {
-			t.Errorf("%+v is drawn %d times", m, times)
+			t.Errorf("%+v was sampled %d times, want at least 25, and leases only with CheckQuorum on all servers",
+				m, times)
 		}
 	}
 	if len(drawn) != 21 {
-		t.Errorf("%d mixtures are drawn, want 21", len(drawn))
+		t.Errorf("sampled %d combinations, want 21", len(drawn))
 	}
 	if len(duplicated) < 100 {
-		t.Errorf("%d rates of duplication are drawn", len(duplicated))
+		t.Errorf("sampled %d duplication rates, want at least 100", len(duplicated))
 	}
 	if len(flights) != 16 || flights[1] < 100 || flights[16] < 100 || flights[0] != 0 {
-		t.Errorf("on their way are %v", flights)
+		t.Errorf("sampled inflight_max %v, want each of 1 to 16, and both ends at least 100 times", flights)
 	}
 }

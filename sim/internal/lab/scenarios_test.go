@@ -55,14 +55,15 @@ func TestScenario_RollingRestart(t *testing.T) {
 			switch {
 			case r.Kind == record.Crashed:
 				if down != raft.None || r.Server != next {
-					return fmt.Sprintf("%v crashes, n%d is next, %v is down", r.Server, next, down)
+					return fmt.Sprintf("%v crashed while %v was down, want n%d to crash while none is down",
+						r.Server, down, next)
 				}
 				down, answered = r.Server, 0
 				next++
 			case r.Kind == record.Restarted:
 				if r.Index == 0 || answered == 0 {
-					return fmt.Sprintf("%v is back with %d entries, %d answers while it was down",
-						r.Server, r.Index, answered)
+					return fmt.Sprintf("%v restarted with %d entries after %d responses while it was down, "+
+						"want some of each", r.Server, r.Index, answered)
 				}
 				down = raft.None
 			case r.Kind == record.Returned && r.Outcome.Answered():
@@ -70,7 +71,7 @@ func TestScenario_RollingRestart(t *testing.T) {
 			}
 		}
 		if next != 6 {
-			return fmt.Sprintf("n%d does not crash", next)
+			return fmt.Sprintf("n%d did not crash, want n1 to n5 to crash", next)
 		}
 		return ""
 	})
@@ -88,11 +89,11 @@ func TestScenario_SplitVote(t *testing.T) {
 			case r.Term == 1 && r.Kind == record.Sent && r.Message == raft.RequestVoteResponse && r.Success:
 				votes[r.Peer]++
 			case r.Term == 1 && r.Kind == record.BecameLeader:
-				return fmt.Sprintf("%v wins term 1", r.Server)
+				return fmt.Sprintf("%v won term 1, want a split vote", r.Server)
 			}
 		}
 		if votes[1] != 2 || votes[2] != 2 || all.of(record.BecameLeader) == nil {
-			return fmt.Sprintf("votes in term 1: %v", votes)
+			return fmt.Sprintf("got the votes %v in term 1, want 2 each for n1 and n2, and a leader later", votes)
 		}
 		return ""
 	})
@@ -106,26 +107,26 @@ func TestScenario_SplitBrain(t *testing.T) {
 			begins := all.began(number)
 			old := all[begins].Server
 			if old != all.leaderAt(begins) {
-				return fmt.Sprintf("cut %d strikes %v, %v leads", number, old, all.leaderAt(begins))
+				return fmt.Sprintf("partition %d isolated %v, want the leader %v", number, old, all.leaderAt(begins))
 			}
 			from := all[begins].At.Sub(0)
 			cut := all.during(from, from+2*vtime.Second)
 			if cut.of(record.BecameLeader) == nil || cut.at(old).of(record.BecameFollower) != nil {
-				return fmt.Sprintf("cut %d: there are never two leaders", number)
+				return fmt.Sprintf("partition %d: there were never two leaders", number)
 			}
 			if taken := cut.at(old).of(record.Proposed); taken != nil {
 				for _, r := range cut.at(old).of(record.Committed) {
 					if r.Index >= taken[0].Index {
-						return fmt.Sprintf("cut %d: %v commits alone", number, old)
+						return fmt.Sprintf("partition %d: %v committed a new entry while it was isolated", number, old)
 					}
 				}
 			}
 			healed := all.during(from+2*vtime.Second, from+3*vtime.Second).at(old)
 			if healed.of(record.BecameFollower) == nil {
-				return fmt.Sprintf("cut %d: %v never follows", number, old)
+				return fmt.Sprintf("partition %d: %v did not step down after healing", number, old)
 			}
 			if cut.where(func(r *record.Record) bool { return r.Server != old }).answers() == 0 {
-				return fmt.Sprintf("cut %d: nobody is answered", number)
+				return fmt.Sprintf("partition %d: the majority completed no request", number)
 			}
 		}
 		return ""
@@ -140,13 +141,14 @@ func TestScenario_OneWayCut(t *testing.T) {
 		deaf, mute := all.during(vtime.Second+20*ms, 3*vtime.Second), all.during(4*vtime.Second, 6*vtime.Second)
 		switch {
 		case deaf.of(record.BecameCandidate) != nil:
-			return "somebody stands while n1 is heard"
+			return "a server started an election while n1 could still send"
 		case deaf.at(1).of(record.Committed) != nil || deaf.at(1).of(record.Proposed) == nil:
-			return "n1 commits without hearing of anybody, or is asked nothing"
+			return fmt.Sprintf("while it could not receive, n1 committed %d times and proposed %d entries, "+
+				"want 0 and some", len(deaf.at(1).of(record.Committed)), len(deaf.at(1).of(record.Proposed)))
 		case mute.of(record.BecameLeader) == nil || mute.at(1).of(record.BecameFollower) == nil:
-			return "n1 is not replaced when nobody hears it"
+			return "n1 was not replaced while it could not send"
 		case mute.answers() == 0:
-			return "nobody is answered by the next leader"
+			return "no request completed while n1 could not send"
 		}
 		return ""
 	})
@@ -161,7 +163,7 @@ func TestScenario_Bridge(t *testing.T) {
 		heard := map[bool]int{}
 		for _, r := range cut.of(record.Delivered) {
 			if left.Has(r.Server) && right.Has(r.Peer) || right.Has(r.Server) && left.Has(r.Peer) {
-				return fmt.Sprintf("n%d hears n%d", r.Peer, r.Server)
+				return fmt.Sprintf("n%d received a message from n%d across the partition", r.Peer, r.Server)
 			}
 			if r.Server == 3 {
 				heard[left.Has(r.Peer)]++
@@ -172,11 +174,12 @@ func TestScenario_Bridge(t *testing.T) {
 		})
 		switch {
 		case heard[true] == 0 || heard[false] == 0:
-			return "n3 does not reach both sides"
+			return fmt.Sprintf("n3 delivered %d messages to n1 and n2, and %d to the other side, want some of each",
+				heard[true], heard[false])
 		case deposed < 1 || cut[deposed-1].Kind != record.Delivered || cut[deposed-1].Server != 3:
-			return "n1 is not deposed through n3"
+			return "n1 was not deposed by a message from n3"
 		case cut.of(record.BecameLeader) == nil:
-			return "nobody leads then"
+			return "no leader was elected during the partition"
 		}
 		return ""
 	})
@@ -188,7 +191,7 @@ func TestScenario_FlakyNetwork(t *testing.T) {
 	shows(t, "flaky-network", func(all recordedRun, r *Result) string {
 		for _, m := range []coverage.Mark{coverage.MessageLost, coverage.DeliveredTwice, coverage.Overtaken} {
 			if r.Marks[m] < 100 {
-				return fmt.Sprintf("%v only %d times", m, r.Marks[m])
+				return fmt.Sprintf("%v occurred %d times, want at least 100", m, r.Marks[m])
 			}
 		}
 		late := 0
@@ -198,7 +201,7 @@ func TestScenario_FlakyNetwork(t *testing.T) {
 			}
 		}
 		if late < 50 {
-			return fmt.Sprintf("only %d messages are late", late)
+			return fmt.Sprintf("%d messages took more than 200ms, want at least 50", late)
 		}
 		return ""
 	})
@@ -209,7 +212,7 @@ func TestScenario_FlakyNetwork(t *testing.T) {
 func TestScenario_Swizzle(t *testing.T) {
 	shows(t, "swizzle", func(all recordedRun, _ *Result) string {
 		if n := len(all.during(1620*ms, 2400*ms).of(record.Committed)); n > 0 {
-			return fmt.Sprintf("%d commits among two of five", n)
+			return fmt.Sprintf("got %d commits while three of five servers were clogged, want 0", n)
 		}
 		late := 0
 		for _, l := range all.messages() {
@@ -221,7 +224,7 @@ func TestScenario_Swizzle(t *testing.T) {
 			}
 		}
 		if late == 0 {
-			return "no message has waited for long"
+			return "no message was held for more than 1.9s"
 		}
 		return ""
 	})
@@ -236,18 +239,20 @@ func TestScenario_DiskStallLeader(t *testing.T) {
 		stall := all.during(vtime.Second, 3*vtime.Second)
 		switch own := stall.at(leader); {
 		case leader != 1 || own.of(record.Persisted) != nil:
-			return "the leader's disk does not stand still"
+			return fmt.Sprintf("the disk of %v stalled and completed %d syncs, want n1 and 0",
+				leader, len(own.of(record.Persisted)))
 		case stall.of(record.BecameCandidate) != nil:
-			return "the leader is deposed"
+			return "a server started an election during the stall"
 		case len(own.of(record.Committed)) < 20:
-			return "the leader commits little"
+			return fmt.Sprintf("the leader committed %d times during the stall, want at least 20",
+				len(own.of(record.Committed)))
 		}
 		shorter := false
 		all.disks(func(_ raft.ServerID, _ int, durable diskState, log raft.Index) {
 			shorter = log >= durable.last+5
 		})
 		if !shorter {
-			return "the crash loses nothing"
+			return "the crash lost fewer than 5 entries"
 		}
 		return ""
 	})
@@ -264,11 +269,11 @@ func TestScenario_SlowDisk(t *testing.T) {
 			idle := sync.at(1).of(record.Sent) == nil && sync.at(1).of(record.Answered) == nil
 			switch deposed := slow.of(record.BecameLeader) != nil; {
 			case all.leaderAt(all.began(1)) != 1:
-				return "n1 does not lead"
+				return fmt.Sprintf("the leader at the fault was %v, want n1", all.leaderAt(all.began(1)))
 			case idle != waits:
-				return fmt.Sprintf("during a sync it does nothing: %v", idle)
+				return fmt.Sprintf("n1 was silent during a sync: %v, want %v", idle, waits)
 			case deposed != waits:
-				return fmt.Sprintf("another is elected: %v", deposed)
+				return fmt.Sprintf("another leader was elected: %v, want %v", deposed, waits)
 			}
 			return ""
 		})
@@ -293,13 +298,14 @@ func TestScenario_PowerLoss(t *testing.T) {
 		}
 		for event, crashed := range at {
 			if crashed != 5 {
-				return fmt.Sprintf("%d servers crash in event %d", crashed, event)
+				return fmt.Sprintf("%d servers crashed in event %d, want 5", crashed, event)
 			}
 		}
 		// The second power loss interrupts the election that follows the first power loss, so no
 		// request completes between the two.
 		if len(at) != 3 || back != 15 || answered[0] == 0 || answered[2] == 0 || answered[3] == 0 {
-			return fmt.Sprintf("%d losses of power, %d restarts with a log, answers %v", len(at), back, answered)
+			return fmt.Sprintf("got %d power losses, %d restarts with a log, and the responses per period %v; "+
+				"want 3, 15, and some in all but the second", len(at), back, answered)
 		}
 		return ""
 	})
@@ -313,17 +319,17 @@ func TestScenario_ClockDrift(t *testing.T) {
 		jumped := all[all.began(2)]
 		switch {
 		case all.of(record.Lost) != nil || all.of(record.Crashed) != nil || all.of(record.Paused) != nil:
-			return "something else is wrong"
+			return "the run has a lost message, a crash, or a pause, want only clock faults"
 		case all.during(0, 2*vtime.Second).at(1).of(record.BecameFollower) == nil:
-			return "n1 is not deposed"
+			return "n1 was not deposed in the first 2s"
 		case all.during(2*vtime.Second, 5*vtime.Second).of(record.BecameLeader) == nil:
-			return "nobody is elected while the leader's clock is slow"
+			return "no leader was elected while the leader's clock was slow"
 		case all.during(5*vtime.Second, 7*vtime.Second).at(2).of(record.BecameLeader) == nil:
-			return "n2 does not lead when its clock is fast again"
+			return "n2 did not become leader when its clock was fast again"
 		case all.during(7*vtime.Second, 7*vtime.Second+1).at(jumped.Server).of(record.BecameCandidate) == nil:
-			return fmt.Sprintf("%v does not stand when its clock jumps", jumped.Server)
+			return fmt.Sprintf("%v started no election when its clock jumped forward", jumped.Server)
 		case all.during(9*vtime.Second, 11*vtime.Second).of(record.BecameLeader) == nil:
-			return "nobody is elected while the leader waits for its clock, which has jumped back"
+			return "no leader was elected after the leader's clock jumped back"
 		}
 		return ""
 	})
@@ -346,7 +352,8 @@ func TestScenario_WAN(t *testing.T) {
 			for _, arrived := range l.arrived {
 				took := arrived.Sub(l.sent)
 				if took < far[from][to] || from == to && took > ms {
-					return fmt.Sprintf("a message from n%d to n%d takes %v", l.from, l.to, took)
+					return fmt.Sprintf("a message from n%d to n%d took %v, "+
+						"want at least %v, and at most 1ms within a region", l.from, l.to, took, far[from][to])
 				}
 			}
 		}
@@ -359,7 +366,7 @@ func TestScenario_WAN(t *testing.T) {
 			case r.Kind == record.Returned && r.Outcome.Answered() && began[r.Client] > 0:
 				took := r.At.Sub(began[r.Client])
 				if took < least[region] {
-					return fmt.Sprintf("c%d is answered after %v", r.Client, took)
+					return fmt.Sprintf("a request of c%d took %v, want at least %v", r.Client, took, least[region])
 				}
 				sum[region] += took
 				count[region]++
@@ -367,7 +374,8 @@ func TestScenario_WAN(t *testing.T) {
 		}
 		cut := all.during(4*vtime.Second, 10*vtime.Second)
 		if elected := cut.of(record.BecameLeader); elected != nil && elected[0].Server < 3 {
-			return "n1 or n2 is elected"
+			return fmt.Sprintf("%v was elected during the partition, want a server in another region",
+				elected[0].Server)
 		}
 		runs++
 		if cut.where(func(r *record.Record) bool { return r.Server >= 3 }).answers() > 0 {
@@ -377,11 +385,12 @@ func TestScenario_WAN(t *testing.T) {
 	})
 	// A candidate needs all three votes over slow links, so it may take several elections.
 	if served*10 < runs*9 {
-		t.Errorf("the other regions answer in %d of %d runs", served, runs)
+		t.Errorf("the other regions served requests in %d of %d runs, want at least 90%%", served, runs)
 	}
 	for region, n := range count {
 		if mean := sum[region] / vtime.Duration(max(1, n)); n < 50 || mean > least[region]+60*ms {
-			t.Errorf("region %d: %d requests take %v on average", region, n, mean)
+			t.Errorf("region %d: %d requests took %v on average, want at least 50 requests and at most %v",
+				region, n, mean, least[region]+60*ms)
 		}
 	}
 }
@@ -403,12 +412,13 @@ func TestScenario_SlowFollower(t *testing.T) {
 			case r.Kind == record.Invoked:
 				began[r.Client] = r.At
 			case r.Kind == record.Returned && r.At.Sub(began[r.Client]) > 60*ms:
-				return fmt.Sprintf("c%d waits for %v", r.Client, r.At.Sub(began[r.Client]))
+				return fmt.Sprintf("a request of c%d took %v, want at most 60ms", r.Client, r.At.Sub(began[r.Client]))
 			}
 			most = max(most, committed-min(committed, has))
 		}
 		if most < 10 || applied != committed {
-			return fmt.Sprintf("n5 is %d entries behind at most, and has %d of %d in the end", most, applied, committed)
+			return fmt.Sprintf("n5 lagged by up to %d entries and applied %d of %d, want at least 10 and all",
+				most, applied, committed)
 		}
 		return ""
 	})
@@ -422,17 +432,18 @@ func TestScenario_EvenCluster(t *testing.T) {
 	shows(t, "even-cluster", func(all recordedRun, _ *Result) string {
 		for _, r := range all.during(vtime.Second+100*ms, 4*vtime.Second) {
 			if r.Kind == record.BecameLeader || r.Kind == record.Committed {
-				return fmt.Sprintf("%v: %v of %v", r.At, r.Kind, r.Server)
+				return fmt.Sprintf("at %v, got a %v record of %v, want no election or commit during the partition",
+					r.At, r.Kind, r.Server)
 			}
 		}
 		if all.during(4*vtime.Second, vtime.Minute).of(record.BecameLeader) == nil {
-			return "nobody is elected when the halves are together again"
+			return "no leader was elected after the partition healed"
 		}
 		served += all.answers()
 		return ""
 	})
 	if served == 0 {
-		t.Error("no request is ever answered")
+		t.Error("no request completed in any run")
 	}
 }
 
@@ -454,7 +465,8 @@ func TestChaos_HasEnoughLoadFaultsAndElections(t *testing.T) {
 			messages, faults = append(messages, int(r.Messages)), append(faults, began)
 			leaders = append(leaders, r.Elections)
 			if r.Simulated < 40*vtime.Second || r.Ops.Answered() < 10 {
-				return fmt.Sprintf("%v, %d of %d answered", r.Simulated, r.Ops.Answered(), r.Ops.Total)
+				return fmt.Sprintf("the run lasted %v and completed %d of %d requests, want at least 40s and 10",
+					r.Simulated, r.Ops.Answered(), r.Ops.Total)
 			}
 			return ""
 		}

@@ -65,7 +65,8 @@ func TestScriptExpectationsAreSavedAndChangeNoRun(t *testing.T) {
 	saved := l.Run(parse(t, "s", string(s.TOML())), 1, nil)
 	without := l.Run(plain, 1, nil)
 	if len(saved.Unmet) != 2 || without.Status != Pass {
-		t.Errorf("the saved scenario misses %q, and the plain one has status %s", saved.Unmet, without.Status)
+		t.Errorf("the saved scenario failed the expectations %q, and the plain one has status %s; want 2 and a pass",
+			saved.Unmet, without.Status)
 	}
 	if saved.Hash != without.Hash || s.Digest() != plain.Digest() {
 		t.Error("expectations change the trace hash or the digest")
@@ -87,7 +88,7 @@ func TestStoreRulesRepeatsAPut(t *testing.T) {
 		r := l.Run(s, seed, nil)
 		repeated += r.Marks[coverage.RetryRepeated]
 		if r.Status != Pass {
-			t.Fatalf("seed %d: %s %q", seed, r.Status, r.Unmet)
+			t.Fatalf("seed %d: got %s %q, want a pass", seed, r.Status, r.Unmet)
 		}
 	}
 	if repeated == 0 {

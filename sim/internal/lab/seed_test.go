@@ -28,7 +28,7 @@ func TestUsedSeed(t *testing.T) {
 		counts[used]++
 		for seed := uint64(2); !used && seed < 5; seed++ {
 			if l.Run(s, seed, nil).Hash != want {
-				t.Fatalf("seed %d gives another run:\n%s", seed, s.Short())
+				t.Fatalf("seed %d changes the run, although UsedSeed is false:\n%s", seed, s.Short())
 			}
 		}
 	}
@@ -58,6 +58,6 @@ func TestUsedSeed(t *testing.T) {
 		}
 	}
 	if counts[false] < 100 || counts[true] < 30 {
-		t.Errorf("%d runs were frozen and %d were not, want more of each", counts[false], counts[true])
+		t.Errorf("%d runs did not use the seed and %d did, want at least 100 and 30", counts[false], counts[true])
 	}
 }

@@ -33,7 +33,7 @@ func forSeeds(t *testing.T, s *scenario.Scenario, count uint64, watch watcher) {
 		sink, missingFrom := watch()
 		r := l.Run(s, seed, sink)
 		if r.Status != Pass {
-			t.Fatalf("%s, seed %d: %s %v %+v", s.Name, seed, r.Status, r.Unmet, r.Violation)
+			t.Fatalf("%s, seed %d: got %s (%v %+v), want a pass", s.Name, seed, r.Status, r.Unmet, r.Violation)
 		}
 		if missing := missingFrom(&r); missing != "" {
 			t.Fatalf("%s, seed %d: %s", s.Name, seed, missing)
@@ -44,7 +44,7 @@ func forSeeds(t *testing.T, s *scenario.Scenario, count uint64, watch watcher) {
 func allAnswered() (record.Sink, func(*Result) string) {
 	return nil, func(r *Result) string {
 		if r.Ops.Answered() != 15 || r.Ops.Total != 15 {
-			return fmt.Sprintf("not all of 15 answered: %+v", r.Ops)
+			return fmt.Sprintf("got the requests %+v, want 15, all completed", r.Ops)
 		}
 		return ""
 	}
@@ -73,7 +73,7 @@ func TestEverySeedOfNoTimers(t *testing.T) {
 		_, answered := allAnswered()
 		return sink, func(r *Result) string {
 			if fired != 1 {
-				return fmt.Sprintf("%d timers fired", fired)
+				return fmt.Sprintf("%d timers fired, want 1", fired)
 			}
 			return answered(r)
 		}
@@ -119,7 +119,8 @@ func TestEverySeedOfLeaderCrash(t *testing.T) {
 		}
 		return sink, func(r *Result) string {
 			if crashedLeaders != 2 || answeredAfter[1] == 0 || answeredAfter[2] == 0 || r.Elections < 3 {
-				return fmt.Sprintf("%d leaders crashed, %d and %d requests answered after them, %d elections",
+				return fmt.Sprintf("got %d leader crashes, %d and %d responses after them, and %d elections; "+
+					"want 2, some after each, and at least 3",
 					crashedLeaders, answeredAfter[1], answeredAfter[2], r.Elections)
 			}
 			return ""
@@ -139,15 +140,15 @@ func TestEverySeedOfPartition(t *testing.T) {
 		return w.observe, func(*Result) string {
 			switch {
 			case w.appended == 0 && !w.open: // a client with an outstanding request sends no other
-				return "the old leader was not asked during the cut, and had nothing to commit"
+				return "the old leader had no uncommitted entry during the partition"
 			case w.committedByMinority:
-				return "the minority committed during the cut"
+				return "the minority committed during the partition"
 			case w.answeredByMajority == 0:
-				return "the majority answered nothing during the cut"
+				return "the majority completed no request during the partition"
 			case !w.truncated.Has(1):
 				return "the old leader's entries were not overwritten"
 			case !w.steppedDown:
-				return "the old leader did not step down during the cut"
+				return "the old leader did not step down during the partition"
 			case !w.followed:
 				return "the old leader did not follow after healing"
 			}

@@ -46,11 +46,12 @@ fault = [
 			}
 		})
 		if !slices.Equal(got, want) || r.Status != Pass || len(r.Hints) > 0 || r.Unavailable > 500*vtime.Millisecond {
-			t.Errorf("seed %d: %v %v, nobody was answered for %v\n%v\nwant\n%v", seed, r.Status, r.Hints, r.Unavailable,
-				got, want)
+			t.Errorf("seed %d: got %v with the hints %v, unavailable for %v, and the memberships\n%v\nwant a pass, no "+
+				"hints, at most 500ms, and\n%v", seed, r.Status, r.Hints, r.Unavailable, got, want)
 		}
 		if voters := want[2].Voters; elected.Len() < 2 || elected.Without(1)&^voters != 0 {
-			t.Errorf("seed %d: %v were elected", seed, elected)
+			t.Errorf("seed %d: %v were elected, want at least two, and besides n1 only the voters %v",
+				seed, elected, voters)
 		}
 	}
 }

@@ -44,7 +44,8 @@ func TestVerdict_ListsSkippedFaultTargets(t *testing.T) {
 	}
 	// Skipped targets are not reported for nemesis faults.
 	if r := new(Lab).Run(builtIn(t, "disk-storm"), 3, nil); r.Struck.Began == 0 || len(r.Spared) > 0 {
-		t.Errorf("%+v", r.Struck)
+		t.Errorf("got the faults %+v and the skipped targets %q, want some faults and no skipped targets",
+			r.Struck, r.Spared)
 	}
 }
 

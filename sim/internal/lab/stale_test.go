@@ -24,12 +24,13 @@ expect = {min_answered_ratio = 1.0, max_stale = "`+latency+`"}`)
 		for seed := range uint64(20) {
 			r := l.Run(s, seed, nil)
 			if r.Status != Pass || r.Numbers.Stale.P50 != 0 {
-				t.Errorf("%s, seed %d: %v, %v, %+v", latency, seed, r.Status, r.Unmet, r.Numbers.Stale)
+				t.Errorf("%s, seed %d: got %v %v with the staleness %+v, want a pass with a p50 of 0",
+					latency, seed, r.Status, r.Unmet, r.Numbers.Stale)
 			}
 			oldest = max(oldest, r.Numbers.Stale.Longest)
 		}
 		if oldest < least {
-			t.Errorf("%s: no answer is older than %v", latency, oldest)
+			t.Errorf("%s: got a maximum staleness of %v, want at least %v", latency, oldest, least)
 		}
 	}
 }
@@ -39,7 +40,8 @@ expect = {min_answered_ratio = 1.0, max_stale = "`+latency+`"}`)
 func TestScenario_ReadsAnywhere(t *testing.T) {
 	shows(t, "reads-anywhere", func(_ recordedRun, r *Result) string {
 		if s := r.Numbers.Stale; s.P50 != 0 || s.Longest < 400*ms || s.Back == 0 {
-			return fmt.Sprintf("%+v", s)
+			return fmt.Sprintf("got the staleness %+v, want a p50 of 0, a maximum of at least 400ms, and a key that "+
+				"reverts", s)
 		}
 		return ""
 	})
@@ -58,12 +60,13 @@ fault = [{at = "1s", do = "crash", nodes = ["n1", "n2"], for = "1s"}]`)
 		alone := all.during(vtime.Second+20*ms, 2*vtime.Second).of(record.Answered)
 		for _, a := range alone {
 			if a.Server != 3 || a.EntryTerm != 0 {
-				t.Errorf("seed %d: n%d answers from entry %d", seed, a.Server, a.Index)
+				t.Errorf("seed %d: n%d responded from entry %d, want only stale reads at n3", seed, a.Server, a.Index)
 			}
 		}
 		if r.Status != Pass || len(alone) < 20 || r.Unavailable > 300*ms || r.Numbers.Stale.Back == 0 {
-			t.Errorf("seed %d: %v, %d answers, none for %v, %+v", seed, r.Status, len(alone), r.Unavailable,
-				r.Numbers.Stale)
+			t.Errorf("seed %d: got %v, %d responses, unavailable for %v, and %+v; "+
+				"want a pass, at least 20, at most 300ms, and a key that reverts",
+				seed, r.Status, len(alone), r.Unavailable, r.Numbers.Stale)
 		}
 	}
 }
@@ -88,7 +91,8 @@ workload.script = [
 	{at = "3100ms", client = "c2", get = "a", via = "n3"}]`)
 		got := new(Lab).Run(s, 1, nil).Numbers.Stale
 		if got.Reads != 4 || got.P50 != 0 || got.Longest < 990*ms || got.Longest > vtime.Second || got.Back != 1 {
-			t.Errorf("retry %s: %+v", retry, got)
+			t.Errorf("retry %s: got the staleness %+v, "+
+				"want 4 reads, a p50 of 0, a maximum of 990ms to 1s, and 1 that reverts", retry, got)
 		}
 	}
 }

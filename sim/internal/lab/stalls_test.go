@@ -43,7 +43,7 @@ func TestGuest_ClosedAfterRun(t *testing.T) {
 	s.Cluster.Server.Protocol = "stalling"
 	new(Lab).Run(s, 1, nil)
 	if openPrograms != before {
-		t.Errorf("%d programs are open after their run", openPrograms-before)
+		t.Errorf("%d guests are open after their run, want 0", openPrograms-before)
 	}
 }
 
@@ -154,10 +154,10 @@ max_down="any"
 			t.Fatal(err)
 		}
 		if drawn.Cluster.Draws() {
-			t.Errorf("seed %d leaves something to chance", seed)
+			t.Errorf("seed %d: the saved scenario still has random choices", seed)
 		}
 		if again := l.Run(drawn, seed, nil); again.Hash != first.Hash {
-			t.Errorf("seed %d: %v, written down %v", seed, first.Hash, again.Hash)
+			t.Errorf("seed %d: the saved scenario has hash %v, want %v", seed, again.Hash, first.Hash)
 		}
 		for i := range drawn.Cluster.Faults {
 			if drawn.Cluster.Faults[i].Do == record.Stall {
@@ -166,7 +166,7 @@ max_down="any"
 		}
 	}
 	if stalls < least {
-		t.Errorf("%s: there are %d stalls", keys, stalls)
+		t.Errorf("%s: got %d stalls, want at least %d", keys, stalls, least)
 	}
 }
 
@@ -213,23 +213,24 @@ at_line = "raft.go:10"
 		}
 	})
 	if len(stalls) != 2 {
-		t.Fatalf("the stalls are %+v", stalls)
+		t.Fatalf("got the stalls %+v, want 2", stalls)
 	}
 	first, second := &stalls[0], &stalls[1]
 	if first.Server != 2 || first.Text != "raft.go:12" || first.Bound != 300*vtime.Millisecond {
-		t.Errorf("the first is %+v", first)
+		t.Errorf("the first stall is %+v, want n2 at raft.go:12 for 300ms", first)
 	}
 	if second.Server != 3 || second.At.Add(second.Bound) != vtime.Time(2*vtime.Second) {
-		t.Errorf("the second is %+v, want one until the cluster heals", second)
+		t.Errorf("the second stall is %+v, want n3 until the cluster heals", second)
 	}
 	writer.Close()
 	line := regexp.MustCompile(`.*raft\.go:12.*`).FindString(seen.String())
 	if !mentions(line, "n2 300") {
-		t.Errorf("the story is\n%s", &seen)
+		t.Errorf("the timeline lacks the 300ms stall of n2 at raft.go:12:\n%s", &seen)
 	}
 	if len(r.Spared) != 1 || !mentions(r.Spared[0], "#3 n1 9") ||
 		len(r.NeverBegun) != 1 || !mentions(r.NeverBegun[0], "#4 n1 10") {
-		t.Fatalf("spared are %q, want fault 3; never begun %q, want fault 4", r.Spared, r.NeverBegun)
+		t.Fatalf("got the skipped faults %q and the unstarted faults %q, want fault 3 and fault 4",
+			r.Spared, r.NeverBegun)
 	}
 	golden.Printf(t, "%s\n%s\n%s", line, r.Spared[0], r.NeverBegun[0])
 	if r.Violation != nil {

@@ -68,7 +68,8 @@ fault = [
 		}
 	}
 	if restarted.Term != 2 || restarted.Index != 2 || counts[record.Recovered] != 1+2 {
-		t.Errorf("n1 last restarts with %+v and recovers %d entries in all", restarted, counts[record.Recovered])
+		t.Errorf("n1 last restarted with %+v and recovered %d entries in all, want term 2, index 2, and 3",
+			restarted, counts[record.Recovered])
 	}
 	for _, v := range r.Violations {
 		if v.Record != record.Finished { // the guest never elects a leader

@@ -25,7 +25,7 @@ func TestLab_InspectsServerStateUnlessBlind(t *testing.T) {
 		return 0
 	}
 	if seeing, blind := inspections(false), inspections(true); blind != 0 || seeing < 200 {
-		t.Errorf("looked into a server %d times, and blindly %d times", seeing, blind)
+		t.Errorf("got %d inspections, and %d with Blind; want at least 200 and 0", seeing, blind)
 	}
 
 	var l Lab
@@ -42,7 +42,7 @@ func TestLab_InspectsServerStateUnlessBlind(t *testing.T) {
 	v := l.checker.First()
 	if v == nil || v.Check != check.ValidState || v.Event == 0 ||
 		!strings.Contains(v.Message, "n1 in term 1: the log has a hole") || strings.Contains(v.Message, "raft: ") {
-		t.Errorf("got %+v", v)
+		t.Errorf("got %+v, want a violation of valid_state with the error's text, without its prefix", v)
 	}
 }
 

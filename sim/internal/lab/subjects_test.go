@@ -63,28 +63,28 @@ var parts = []part{
 
 // exemptTables lists the tables whose removal no expectation detects, with the reason.
 var exemptTables = []struct{ scenario, text, why string }{
-	{"clock-drift", "[[fault]]", "TestScenario_ClockDrift looks at what each clock does"},
-	{"bridge", `at = "4400ms"`, "it shows how n1 was deposed, and is no subject itself"},
-	{"no-timers", `when = "timer_fired #2"`, "a trap, into which no run steps"},
-	{"membership-storm", `when = "change_done #2"`, "it makes more of what the nemesis makes too"},
+	{"clock-drift", "[[fault]]", "TestScenario_ClockDrift covers each clock fault"},
+	{"bridge", `at = "4400ms"`, "it shows how n1 was deposed"},
+	{"no-timers", `when = "timer_fired #2"`, "no correct run triggers it"},
+	{"membership-storm", `when = "change_done #2"`, "the nemesis has the same effects"},
 	{"membership-storm", `when = "change_rolled_back #1"`, "likewise"},
-	{"lease-drift", "[network]", "it makes the instants of the script exact, and is no subject itself"},
+	{"lease-drift", "[network]", "it makes the times of the script exact"},
 	{"mixed-options", `name = "n3"`, "not every run isolates n3 as leader; TestScenario_MixedOptions covers it"},
 	{"chaos", "[clock]", "the faults make clocks drift by far more"},
-	{"lease-storm", "drift = ", "no mark tells how wrong a clock is; bugs in leases show what that is for"},
-	{"lease-storm", "[network]", "it makes elections quick, and is no subject itself"},
-	{"read-storm", "[network]", "it makes elections quick and messages late; bugs in reads show what that is for"},
-	{"read-storm", "drift = ", "no mark tells how wrong a clock is"},
-	{"log-storm", "[network]", "it makes more of what the nemesis makes too"},
-	{"log-storm", "[clock]", "no mark tells how wrong a clock is"},
-	{"squall", "[network]", "it makes more of what the nemesis makes too"},
-	{"operator-storm", "[", "all that a right Raft bears, in one place; each has a scenario of its own"},
-	{"learner-storm", "[network]", "it makes elections quick, and is no subject itself"},
-	{"wan", `["eu", "eu"]`, "no message takes it where ap leads; TestScenario_WAN looks at it"},
+	{"lease-storm", "drift = ", "no mark measures drift; it serves to detect lease bugs"},
+	{"lease-storm", "[network]", "it makes elections quick"},
+	{"read-storm", "[network]", "it makes elections quick and messages late; it serves to detect read bugs"},
+	{"read-storm", "drift = ", "no mark measures drift"},
+	{"log-storm", "[network]", "the nemesis has the same effects"},
+	{"log-storm", "[clock]", "no mark measures drift"},
+	{"squall", "[network]", "the nemesis has the same effects"},
+	{"operator-storm", "[", "it combines options that each have a scenario of their own"},
+	{"learner-storm", "[network]", "it makes elections quick"},
+	{"wan", `["eu", "eu"]`, "the link is unused if the leader is in ap; TestScenario_WAN covers it"},
 	{"wan", `["ap", "ap"]`, "there is one server"},
-	{"reads-in-turn", "[network]", "it makes the instants of the script exact, and is no subject itself"},
-	{"reads-in-turn", "[storage]", "it is a trap, into which no run steps: the first read comes early"},
-	{"reads-anywhere", "[network]", "it makes the age of answers exact, and is no subject itself"},
+	{"reads-in-turn", "[network]", "it makes the times of the script exact"},
+	{"reads-in-turn", "[storage]", "it makes the first read early, which affects only a buggy leader"},
+	{"reads-anywhere", "[network]", "it makes the staleness of responses exact"},
 	{"wan", "[regions]", "the links name them; they are taken out one by one"},
 	{"split-vote", "[regions]", "the link names them"},
 	{"move-region", "[", "a plan whose steps need one another; sim/docs/operating/maintenance.md describes it"},
@@ -92,24 +92,24 @@ var exemptTables = []struct{ scenario, text, why string }{
 	{"follow-clients", "[", "it is about who leads; TestFollowClients_MovesLeaderToRegionWithMostClients has the rest"},
 	{"read-replicas", "[regions]", "the links name them"},
 	{"read-replicas", "[[server]]", "each of the two is enough"},
-	{"read-replicas", "[[network.link]]", "nobody waits for these servers, near or far"},
+	{"read-replicas", "[[network.link]]", "no request waits for these servers"},
 	{"witness", "[network", "it is about who leads, wherever the servers are"},
 	{"maintenance", "[network]", "it makes the servers slow to catch up, which a rehearsal measures"},
-	{"split-vote", "[network]", "it makes the instants exact, and is no subject itself"},
+	{"split-vote", "[network]", "it makes the times exact"},
 	{"failover", "[network]", "it is about how long requests take, which a study measures"},
-	{"called-in-vain", "[", "all of it is a trap, into which only a wrong learner steps"},
+	{"called-in-vain", "[", "all of it matters only to a buggy learner"},
 	{"needed-learner", "[", "likewise"},
 	{"damaged-learner", "[", "likewise"},
-	{"transfer-in-a-change", "[", "likewise, for a wrong leader"},
+	{"transfer-in-a-change", "[", "likewise, for a buggy leader"},
 	{"added-again", "[", "likewise"},
-	{"old-entries", "[", "likewise, for a wrong follower"},
+	{"old-entries", "[", "likewise, for a buggy follower"},
 	{"fewer-voters", "[workload]", "the votes change without it; it shows that clients go on"},
 	{"stale-leader", "[workload]", "it shows what the wait costs; that others lead shows without it"},
 	{"distant-learner", "[network]", "the latency matters only to a leader that promotes too late"},
 	{"slow-snapshot", "[network]", "the latency matters only to a leader that compacts too early"},
-	{"reads-under-load", "[network]", "likewise, for a leader that begins its rounds anew"},
-	{"large-values", "[n", "bad links and crashes are traps, into which only a wrong leader steps"},
-	{"election-storm", `name = "n1"`, "no mark tells how slow a disk is"},
+	{"reads-under-load", "[network]", "likewise, for a leader that restarts its rounds"},
+	{"large-values", "[n", "bad links and crashes matter only to a buggy leader"},
+	{"election-storm", `name = "n1"`, "no mark measures disk latency"},
 	{"log-storm", `name = "n1"`, "likewise"},
 	{"squall", `name = "n1"`, "likewise"},
 	{"rewrite-storm", "[", "all of it matters only to a follower that trusts a stale write"},
@@ -120,7 +120,7 @@ var exemptTables = []struct{ scenario, text, why string }{
 	{"membership-storm", "[storage]", "likewise"},
 	{"disk-storm", "[network]", "its nemesis loses messages too"},
 	{"chaos", "rot = 0.02", "its nemesis damages disks too"},
-	{"canary", `do = "stand"`, "with it all judges convict every seed; a test of sweeps looks at that"},
+	{"canary", `do = "stand"`, "it makes all checks fail for every seed; a test of sweeps covers that"},
 }
 
 // tables matches a complete optional table of a scenario.
@@ -190,17 +190,18 @@ func TestScenarios_ExpectationsDetectEachRemovedPart(t *testing.T) {
 			s, seeds := builtIn(t, name), deeptest.Of[uint64](1, subjectSeeds)
 			if !deeptest.Deep && (i%4 > 0 || len(s.Expect.Sometimes) == 0 || s.Cluster.Groups.Count > 0) {
 				if status := goldenRun(new(Lab), s, goldenSeeds[0]).status; status != Pass {
-					t.Errorf("%s as it is: %s", name, status)
+					t.Errorf("unmodified %s: got %s, want a pass", name, status)
 				}
 			} else if missing := misses(new(Lab), s, seeds, 6*subjectSeeds); missing != "" {
-				t.Errorf("%s as it is: %s", name, missing)
+				t.Errorf("unmodified %s: got the status or missing coverage points %q, want a pass with none missing",
+					name, missing)
 			}
 		})
 		data, _ := scenarios.Read(name)
 		all = append(all, tablesOf(name, string(data))...)
 	}
 	if len(all) < len(parts)+50 {
-		t.Fatalf("only %d tables are found", len(all)-len(parts))
+		t.Fatalf("found %d removable tables, want at least 50", len(all)-len(parts))
 	}
 	for i, p := range all {
 		if i%18 > 0 && !deeptest.Deep {
@@ -210,13 +211,13 @@ func TestScenarios_ExpectationsDetectEachRemovedPart(t *testing.T) {
 			t.Parallel()
 			data, _ := scenarios.Read(p.scenario)
 			if strings.Count(string(data), p.text) != 1 {
-				t.Fatalf("%s has not once %s", p.scenario, p.text)
+				t.Fatalf("%s contains %q %d times, want 1", p.scenario, p.text, strings.Count(string(data), p.text))
 			}
 			text := strings.Replace(string(data), p.text, p.without, 1)
 			seeds := deeptest.Of[uint64](15, subjectSeeds)
 			l := Lab{Blind: true} // these runs must fail, and fewer checks cannot make that easier
 			if misses(&l, parse(t, p.scenario, text), seeds, seeds) == "" {
-				t.Errorf("%s passes as\n%s", p.scenario, text)
+				t.Errorf("%s still passes without a part, want a failure:\n%s", p.scenario, text)
 			}
 		})
 	}

@@ -66,11 +66,11 @@ func TestForceNewCluster_ViolatesNoCheck(t *testing.T) {
 			[]string{"crash", "power_loss"}[seed/5%2], []string{"n4", "random", "n2"}[seed/7%3]))
 		r := l.Run(s, seed, nil)
 		if r.Status != Pass {
-			t.Errorf("seed %d: %v %+v %v %v", seed, r.Status, r.Violation, r.Unmet, r.Survivors)
+			t.Errorf("seed %d: got %v (%+v %v %v), want a pass", seed, r.Status, r.Violation, r.Unmet, r.Survivors)
 		}
 		for _, c := range r.Checks {
 			if c.Status != check.OK && c.Status != check.Off {
-				t.Errorf("seed %d: %v is %v", seed, c.Check, c.Status)
+				t.Errorf("seed %d: %v is %v, want ok or off", seed, c.Check, c.Status)
 			}
 		}
 	}
@@ -110,7 +110,7 @@ func TestForceNewCluster_ReportsLostWrites(t *testing.T) {
 		}
 		for _, w := range r.LostWrites {
 			if value, _ := all.Lookup(w.Key); value == w.Value || w.Survivor != "n4" || w.Action != "put" {
-				t.Errorf("seed %d: %+v is said to be lost", seed, w)
+				t.Errorf("seed %d: got the lost write %+v, want a put that is missing from the store of n4", seed, w)
 			}
 		}
 		some += lost
@@ -119,7 +119,7 @@ func TestForceNewCluster_ReportsLostWrites(t *testing.T) {
 		}
 	}
 	if some == 0 {
-		t.Error("none has lost anything")
+		t.Error("no run lost a write")
 	}
 }
 
@@ -169,7 +169,9 @@ fault = [
 			r := new(Lab).Run(parse(t, "one", world+test.faults+goesOn), seed, nil)
 			if others := alternativesIn(r.Survivors[0]); r.Status != Pass || len(r.LostWrites) == 0 ||
 				others[0] != "n5" || !strings.HasPrefix(others[1], "n") {
-				t.Errorf("%s, seed %d: %v %+v %q", test.name, seed, r.Status, r.Violation, r.Survivors)
+				t.Errorf("%s, seed %d: got %v (%+v) with %q, "+
+					"want a pass with lost writes, and n5 as a lossless alternative",
+					test.name, seed, r.Status, r.Violation, r.Survivors)
 			}
 			if seed == 0 {
 				golden.Printf(t, "%s\n\t%s", test.name, r.Survivors[0])
@@ -244,8 +246,8 @@ fault = [
 			}
 		})
 		if r.Status != Pass || len(r.Survivors) != 2 || rejected == 0 {
-			t.Errorf("seed %d: %v %+v after %d recoveries, %d requests rejected for their session",
-				seed, r.Status, r.Violation, len(r.Survivors), rejected)
+			t.Errorf("seed %d: got %v (%+v) after %d recoveries, with %d requests rejected for their session; "+
+				"want a pass, 2, and some", seed, r.Status, r.Violation, len(r.Survivors), rejected)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestUnread_DoesNotAffectRestOfResult(t *testing.T) {
 		for seed := range deeptest.Of[uint64](1, 3) {
 			want, got := whole.Run(s, seed, nil), part.Run(s, seed, nil)
 			if got.Hash != 0 {
-				t.Errorf("%s, seed %d: there is a hash", name, seed)
+				t.Errorf("%s, seed %d: got hash %v, want 0", name, seed, got.Hash)
 			}
 			for m := coverage.Mark(1); m.IsKind(); m++ {
 				if got.Marks[m] != want.Marks[m] {
@@ -34,7 +34,7 @@ func TestUnread_DoesNotAffectRestOfResult(t *testing.T) {
 		}
 	}
 	if violations == 0 {
-		t.Error("no run was convicted")
+		t.Error("no run had a violation")
 	}
 }
 

@@ -21,7 +21,7 @@ workload.script = [{at = "1010ms", client = "c1", put = "x", value = "1", via = 
 		t.Errorf("%s with %d commits without a leader, want 1", r.Status, got)
 	}
 	if got := runFigure(t, "wan").jsonNumbers().LeaderlessCommits; got != 0 {
-		t.Errorf("wan has %d commits without a leader", got)
+		t.Errorf("wan has %d commits without a leader, want 0", got)
 	}
 }
 
@@ -47,12 +47,13 @@ workload.script = [{at = "1s", client = "c1", put = "x", value = "1", expect = "
 	r := new(Lab).Run(parse(t, "own", text+`protocol = "self-proposer"`), 1, nil)
 	want := []string{"state_machine_safety", "acknowledged", "sessions"}
 	if r.Status != Pass || r.Exempt.Unmodeled != 2 || !slices.Equal(r.incomplete(), want) {
-		t.Errorf("%s (%v) with %#v; incomplete are %v, want %v", r.Status, r.Violation, r.Exempt, r.incomplete(), want)
+		t.Errorf("got %s (%v) with %#v and the incomplete checks %v, want a pass with 2 unmodeled and %v",
+			r.Status, r.Violation, r.Exempt, r.incomplete(), want)
 	}
 	if status := r.statuses()["sessions"]; status != "ok" {
 		t.Errorf("sessions has the status %q, want ok", status)
 	}
 	if r = new(Lab).Run(parse(t, "plain", text), 1, nil); r.incomplete() != nil {
-		t.Errorf("without a command of the leader, %v are incomplete", r.incomplete())
+		t.Errorf("without a command from the leader, got the incomplete checks %v, want none", r.incomplete())
 	}
 }

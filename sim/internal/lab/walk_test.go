@@ -42,7 +42,7 @@ func TestWalk_PausingDoesNotChangeRun(t *testing.T) {
 			t.Fatalf("seed %d: the result is %+v, want %+v", seed, again.Result, want)
 		}
 		if parts.String() != whole.String() {
-			t.Fatalf("seed %d: bit by bit the story is\n%s\nwant\n%s", seed, &parts, &whole)
+			t.Fatalf("seed %d: with pauses, the timeline is\n%s\nwant\n%s", seed, &parts, &whole)
 		}
 	}
 }
