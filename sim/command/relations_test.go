@@ -135,6 +135,9 @@ func (p *probe) checkStudy() {
 	if p.run["status"] == "violation" && !printedCommand.MatchString(report) {
 		p.Fatalf("no command reproduces the violation:\n%s", report)
 	}
+	if p.run["status"] == "undecided" && p.run["events_needed"] != nil {
+		p.checkLimitedStudy()
+	}
 	switch e := &p.scenario.Expect; {
 	case e.MinLeaders > 0: // a study ignores these keys, and must say so
 		p.mentions(report, "expect.min_leaders")
@@ -143,6 +146,16 @@ func (p *probe) checkStudy() {
 	default:
 		p.agree("study", p.run, line, "status")
 		p.equal("whether a study fails", code == exitViolation, p.code == exitViolation)
+	}
+}
+
+// checkLimitedStudy checks that a second healthy run that reaches max_events leaves a study
+// inconclusive, as it does a sweep.
+func (p *probe) checkLimitedStudy() {
+	other, _ := p.object("replay %s -seed %d", p.args, p.seed^1)
+	if other["status"] == "undecided" && other["events_needed"] != nil {
+		_, code := p.sim("study %s -seeds %d,%d", p.args, p.seed&^1, p.seed|1)
+		p.equal("the exit code of a study of two seeds", code, exitUndecided)
 	}
 }
 

@@ -1,0 +1,51 @@
+package study
+
+import "fmt"
+
+// A faster setting makes more events, so it may be the only one that reaches max_events. That is no
+// reason to recommend a slower one.
+
+// needsEvents reports whether a cell may be the one to recommend, but has healthy runs that reached
+// max_events. Such a cell has no other failure, and is not clearly worse than the best. Its runs are
+// shorter than the others, so a difference within the tolerance does not count.
+func (r *Report) needsEvents(cell int) bool {
+	if row := &r.Rows[cell]; row.limited == 0 || row.limited < row.failed {
+		return false
+	}
+	isWorse := r.best >= 0 && r.loss(cell, r.best, r.By).Low() > r.threshold()
+	return !isWorse
+}
+
+// eventsNeeded returns a value of max_events that suffices for all cells that need more events, and
+// those cells.
+func (r *Report) eventsNeeded() (limit uint64, cells []int) {
+	for i := range r.Rows {
+		if r.needsEvents(i) {
+			limit, cells = max(limit, r.Rows[i].eventsNeeded), append(cells, i)
+		}
+	}
+	return limit, cells
+}
+
+// lacksEvents reports whether the study needs a higher max_events to recommend a setting.
+func (r *Report) lacksEvents() bool {
+	_, cells := r.eventsNeeded()
+	return cells != nil
+}
+
+// eventsRequest names the settings that need more events, and a limit that suffices.
+func (r *Report) eventsRequest() []string {
+	limit, cells := r.eventsNeeded()
+	reason := "runs reached max_events while the cluster was still answering requests."
+	if len(r.Rows) > 1 {
+		var settings []string
+		for _, i := range cells {
+			settings = append(settings, r.setting(i))
+		}
+		reason = joinLabels(settings, "or") + " may be the best, but its " + reason
+	}
+	return []string{
+		"Inconclusive: " + reason,
+		fmt.Sprintf("Shorten the load, or use -set max_events=%d.", limit),
+	}
+}
