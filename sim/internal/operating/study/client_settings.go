@@ -19,7 +19,8 @@ type variation struct{ clients, others bool }
 
 // variation compares the scenarios of the cells, because an axis may set a whole table or file.
 func (p *Plan) variation() (v variation) {
-	valid := slices.DeleteFunc(slices.Clone(p.Cells), func(c Cell) bool { return c.Scenario == nil })
+	isInvalid := func(c Cell) bool { return c.Scenario == nil }
+	valid := slices.DeleteFunc(slices.Clone(p.Cells), isInvalid)
 	if len(valid) < 2 {
 		return v
 	}

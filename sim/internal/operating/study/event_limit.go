@@ -6,8 +6,8 @@ import "fmt"
 // reason to recommend a slower one.
 
 // needsEvents reports whether a cell may be the one to recommend, but has healthy runs that reached
-// max_events. Such a cell has no other failure, and is not clearly worse than the best. Its runs are
-// shorter than the others, so a difference within the tolerance does not count.
+// max_events. Such a cell has no other failure, and is not clearly worse than the best. Its runs
+// are shorter than the others, so a difference within the tolerance does not count.
 func (r *Report) needsEvents(cell int) bool {
 	if row := &r.Rows[cell]; row.limited == 0 || row.limited < row.failed {
 		return false

@@ -25,12 +25,13 @@ func TestEventLimit_PreventsRecommendationUnlessClearlyWorse(t *testing.T) {
 		{"within the tolerance", "1-20", 105, map[uint64]run{1: healthy(700)}, Undecided, 700},
 		{"not measured", "1-20", math.NaN(), map[uint64]run{1: healthy(700)}, Undecided, 700},
 		{"one seed", "1", 200, map[uint64]run{1: healthy(700)}, Undecided, 700},
-		{"late seeds", "1-20", 50, map[uint64]run{12: healthy(700), 13: healthy(900), 14: healthy(800)}, Undecided, 900},
+		{"late", "1-20", 50, map[uint64]run{12: healthy(700), 13: healthy(900), 14: healthy(800)}, Undecided, 900},
 		{"clearly worse", "1-20", 200, map[uint64]run{1: healthy(700)}, Answered, 0},
 		{"also violated", "1-20", 50, map[uint64]run{1: healthy(700), 2: violated}, Answered, 0},
 		{"also stuck", "1-20", 50, map[uint64]run{1: healthy(700), 2: stuck}, Answered, 0},
 	} {
-		s := synthetic(t, test.seeds, 2, func(cell int, _, _ *rand.Rand) float64 { return []float64{100, test.p99}[cell] })
+		p99 := []float64{100, test.p99}
+		s := synthetic(t, test.seeds, 2, func(cell int, _, _ *rand.Rand) float64 { return p99[cell] })
 		passing := s.runCell
 		s.runCell = func(w *timelimit.Lab, cell int, seed uint64) run {
 			one := passing(w, cell, seed)
@@ -41,7 +42,8 @@ func TestEventLimit_PreventsRecommendationUnlessClearlyWorse(t *testing.T) {
 		}
 		r := finish(t, s)
 		if limit, _ := r.eventsNeeded(); r.Status() != test.status || limit != test.limit {
-			t.Errorf("%s: got %s and the limit %d, want %s and %d", test.name, r.Status(), limit, test.status, test.limit)
+			t.Errorf("%s: got %s and the limit %d, want %s and %d", test.name, r.Status(), limit,
+				test.status, test.limit)
 		}
 		if strings.Contains(r.Summary(), "more seeds") {
 			t.Errorf("%s: the summary advises more seeds: %s", test.name, r.Summary())
