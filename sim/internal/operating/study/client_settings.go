@@ -57,5 +57,5 @@ func (r *Report) netWarnings() []string {
 		return nil
 	}
 	return []string{"Warning: net unavailability excludes the delay that the settings of clients " +
-		"cause. Compare them in a study of their own, with -by " + DefaultMetric + "."}
+		"cause. Compare them in a separate study, with -by " + DefaultMetric + "."}
 }
