@@ -43,8 +43,8 @@ var expectFields = []toml.Field[Scenario]{
 		func(s *Scenario) *[]MarkTimes { return &s.Expect.AtMost }),
 	toml.Key("max_unavailable", "",
 		"the longest allowed unavailability: a period in which clients have requests outstanding "+
-			"and none completes. Stopped and isolated clients do not count. In JSON results, the "+
-			"field is outage_ns",
+			"and none completes. It needs client requests. Stopped and isolated clients do not "+
+			"count. In JSON results, the field is outage_ns",
 		toml.Optional(positive),
 		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxUnavailable }),
 	toml.Key("max_stale", "",
@@ -52,7 +52,8 @@ var expectFields = []toml.Field[Scenario]{
 		toml.Optional(positive), func(s *Scenario) *vtime.Duration { return &s.Expect.MaxStale }),
 	toml.Key("max_change_time", "",
 		"the maximum time from requesting a membership change to committing it. An unfinished "+
-			"change is timed until it is abandoned or the run ends",
+			"change is timed until it is abandoned or the run ends. It needs a fault that "+
+			"changes the membership",
 		toml.Optional(positive),
 		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxChangeTime }),
 	toml.Parts("min_margin", "",
@@ -63,7 +64,8 @@ var expectFields = []toml.Field[Scenario]{
 		func(s *Scenario) int { return *s.Expect.MinMargin },
 		func(s *Scenario, more int) { s.Expect.MinMargin = &more }).
 		WriteIf(func(s *Scenario) bool { return s.Expect.MinMargin != nil }),
-	toml.Key("max_cost", "", "upper limits on cost metrics; for the metrics, see sim help against",
+	toml.Key("max_cost", "",
+		"upper limits on cost metrics (see sim help against); most need client requests",
 		costLimits(), func(s *Scenario) *[]CostLimit { return &s.Expect.MaxCost }),
 	toml.Key("sometimes", "", "coverage points that at least one run of a sweep must reach", marks,
 		func(s *Scenario) *[]coverage.Mark { return &s.Expect.Sometimes }),

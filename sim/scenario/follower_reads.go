@@ -14,8 +14,9 @@ import (
 const followerReads = "follower_reads"
 
 var followerReadsField = toml.Key(followerReads, "false",
-	"let followers and learners of the built-in Raft serve ReadIndex and lease reads, with an "+
-		`index from their leader (thesis §6.4). workload.route = "nearest" sends clients to them`,
+	"let followers and learners of the built-in Raft serve reads, with an index from their leader "+
+		`(thesis §6.4). It needs raft.reads = "read_index" or "lease", and a workload.route that `+
+		`leads to followers, such as "nearest"`,
 	toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.Server.Raft.FollowerReads }).
 	WriteIf(func(s *Scenario) bool { return s.Cluster.Server.Raft.FollowerReads })
 
@@ -32,25 +33,13 @@ func rejectReadIndexRules(r *toml.Reader, rules *toml.Node, p *guest.Protocol) {
 	}
 }
 
-// warnOfUnusedFollowers warns of follower reads in a read mode that has none, and of requests that
-// go to a follower and never get to the leader.
-func warnOfUnusedFollowers(r *toml.Reader, root *toml.Node, s *Scenario) {
-	if s.generate {
+// warnOfRoute warns if the route that the user has chosen does not apply to some requests, or does
+// not get them to the leader.
+func warnOfRoute(r *toml.Reader, root *toml.Node, s *Scenario) {
+	c, n := &s.Cluster, nodeAt(root, "workload.route")
+	if s.generate || !isChosen(r, root, n) {
 		return
 	}
-	c := &s.Cluster
-	n := nodeAt(root, "raft."+followerReads)
-	if c.Server.Raft.FollowerReads && !mayConfirmReads(c) && isChosen(r, root, n) {
-		r.Warnf(n.At, `follower_reads has no effect (raft.reads is not "read_index" or "lease")`)
-	}
-	if n = nodeAt(root, "workload.route"); isChosen(r, root, n) {
-		warnOfRoute(r, n, c)
-	}
-}
-
-// warnOfRoute warns if the route n, which the user has chosen, does not apply to some requests or
-// does not get them to the leader.
-func warnOfRoute(r *toml.Reader, n *toml.Node, c *world.Config) {
 	isStale := func(o *operation.Row) bool {
 		return o.IsRead() && c.Server.Reads == server.ReadStale
 	}

@@ -26,7 +26,8 @@ var groupsFields = []toml.Field[Scenario]{
 		toml.Integer[int](0, 100_000),
 		func(s *Scenario) *int { return &s.Cluster.Groups.Writes }),
 	toml.Key("value_size", "",
-		"the size of each entry in bytes, in addition to 100 bytes of message overhead",
+		"the size of each entry in bytes, in addition to 100 bytes of message overhead. It needs "+
+			"network.bandwidth or server_bandwidth",
 		toml.Optional(valueBytes),
 		func(s *Scenario) *uint64 { return &s.Cluster.Groups.ValueSize }),
 	toml.Key("one_log", "false",

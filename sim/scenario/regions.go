@@ -16,7 +16,7 @@ import (
 func regionsField() toml.Field[Scenario] {
 	f := toml.Field[Scenario]{Member: &toml.Member{
 		Name: "regions", About: `the region of each server and client, as in n1 = "us" or c1 = ` +
-			`"us"`,
+			`"us". If links name regions, a client needs a server or link in the same region`,
 		Form: toml.Form{Want: "a table, [regions]", Example: `{n1 = "us"}`,
 			Schema: regionsSchema()},
 	}}

@@ -161,6 +161,21 @@ func durationKind(low vtime.Duration, least string) toml.ValueKind[vtime.Duratio
 	return k
 }
 
+// delayOrOff returns a parser for the delay before a repetition, or "off" for no repetition. Unlike
+// [toml.OrOff], it does not take "0s" for "off", because that value means "at once".
+func delayOrOff(delay toml.ValueKind[vtime.Duration]) toml.ValueKind[vtime.Duration] {
+	k := toml.OrOff(delay, 0, isOff)
+	read := k.Read
+	k.Read = func(r *toml.Reader, n *toml.Node) (vtime.Duration, bool) {
+		text, _ := n.Value.(string)
+		if d, err := vtime.ParseDuration(text); err == nil && d == 0 {
+			return 0, r.Refuse(n, `a positive duration, such as "1ms"`)
+		}
+		return read(r, n)
+	}
+	return k
+}
+
 // maxDuration is the longest allowed duration. The sum of two such durations does not overflow.
 const maxDuration = vtime.Duration(random.MaxSample)
 

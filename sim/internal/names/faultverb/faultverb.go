@@ -231,6 +231,8 @@ var (
 	onLink = list("link node nodes")
 )
 
+const sparesClients = ". A client's messages are affected only if the fault names that client"
+
 func list(words string) []string { return strings.Fields(words) }
 
 // rows lists the verbs in the order of the reference. The literals have no field names, so that the
@@ -272,7 +274,8 @@ var rows = []Row{
 			"both", list("split bridge")},
 	{Isolate, "isolate", Lasting, Links, TrueClock, Safe, Always, AnyDriver, ByRole,
 		onNode, none, none,
-		"drop all messages to and from the server", list("disconnect")},
+		"drop all messages between the target and the other servers" + sparesClients,
+		list("disconnect")},
 	{Cut, "cut", Lasting, Links, TrueClock, Safe, Always, AnyDriver, Unmarked,
 		list("link"), none, none,
 		"drop all messages on a link", list("sever")},
@@ -281,16 +284,16 @@ var rows = []Row{
 		"end all network faults", list("repair reconnect")},
 	{SlowLink, "slow_link", Lasting, Messages, TrueClock, Safe, Always, AnyDriver, ByRole,
 		onLink, list("by"), list("rate"),
-		"delay messages", list("delay latency")},
+		"delay messages" + sparesClients, list("delay latency")},
 	{Clog, "clog", Lasting, Messages, TrueClock, Safe, Always, AnyDriver, ByRole,
 		onLink, none, none,
-		"hold messages until the fault ends, and then deliver them", list("block")},
+		"hold messages until the fault ends, and then deliver them" + sparesClients, list("block")},
 	{Loss, "loss", Lasting, Messages, TrueClock, Safe, Always, AnyDriver, ByRole,
 		onLink, list("rate"), none,
-		"drop messages at random", list("drop lose")},
+		"drop messages at random" + sparesClients, list("drop lose")},
 	{Duplicate, "duplicate", Lasting, Messages, TrueClock, Safe, Always, AnyDriver, ByRole,
 		onLink, list("rate"), none,
-		"deliver messages twice, at random", list("copy")},
+		"deliver messages twice, at random" + sparesClients, list("copy")},
 	{SlowDisk, "slow_disk", Lasting, Other, TrueClock, Safe, Always, AnyDriver, ByRole,
 		onNode, list("by"), none,
 		"add latency to each fsync", none},
