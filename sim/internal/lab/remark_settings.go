@@ -22,9 +22,13 @@ func (*Lab) noGroupsHint(s *scenario.Scenario, _ *Result) *Hint {
 
 // noStaleReadsHint returns a hint if max_stale had no read to limit, or else nil. That key keeps
 // [Unread] from skipping the numbers.
-func (*Lab) noStaleReadsHint(s *scenario.Scenario, r *Result) *Hint {
+func (l *Lab) noStaleReadsHint(s *scenario.Scenario, r *Result) *Hint {
 	if s.Expect.MaxStale == 0 || r.Numbers.Stale.Reads > 0 {
 		return nil
+	}
+	if l.world.StaleReads() {
+		return &Hint{Says: "max_stale has no effect because no server served a get. Check that " +
+			"workload.mix or the script includes get."}
 	}
 	return &Hint{
 		Says: "max_stale has no effect because no server served a stale read. To let every " +

@@ -33,6 +33,8 @@ func Count[N int | uint64](n N, noun string) string {
 	case n == 1:
 	case strings.HasSuffix(noun, "sh"): // as in "crashes"
 		noun += "es"
+	case strings.HasSuffix(noun, "try"): // as in "retries"
+		noun = strings.TrimSuffix(noun, "y") + "ies"
 	default:
 		noun += "s"
 	}

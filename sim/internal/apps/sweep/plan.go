@@ -61,6 +61,8 @@ type Subject struct {
 	Inspects bool `json:"valid_state,omitempty"`
 	// true if the user has set the duration, which the text does not show; else omitted
 	SetsDuration bool `json:"sets_duration,omitempty"`
+	// likewise, the other keys that were set and on which a remark depends; omitted if none
+	Chosen []string `json:"chosen,omitempty"`
 
 	Scenario *scenario.Scenario `json:"-"`
 }
@@ -73,7 +75,7 @@ func NewSubject(s *scenario.Scenario, argument string, set []string) Subject {
 		Name: s.Name, Hash: campaign.HashOf(text), Argument: argument,
 		Set: append([]string{}, set...), Off: append([]string{}, s.ChecksOff...),
 		Sometimes: append([]string{}, coverage.Names(s.Expect.Sometimes)...), Text: text,
-		SetsDuration: s.Has("duration"), Scenario: s,
+		SetsDuration: s.Has("duration"), Chosen: campaign.ChosenKeys(s), Scenario: s,
 	}
 	subject.NeedsResponses, subject.Enabled = claimsOf(s)
 	subject.Known = claims.KnownFailuresOf(s.Cluster.Server.Protocol)
@@ -100,8 +102,12 @@ func (s *Subject) parse(version int) (err error) {
 		return fmt.Errorf("the text of scenario %s does not match its hash", s.Name)
 	}
 	s.Scenario, err = scenario.Parse(s.Name+".toml", []byte(s.Text))
-	if err == nil && s.SetsDuration {
-		s.Scenario, err = campaign.WithDurationSet(s.Scenario)
+	chosen := slices.Clone(s.Chosen)
+	if s.SetsDuration {
+		chosen = append(chosen, "duration")
+	}
+	if err == nil {
+		s.Scenario, err = campaign.WithChosen(s.Scenario, chosen...)
 	}
 	switch {
 	case err == nil && s.Scenario.Name != s.Name:

@@ -21,6 +21,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"raftkv/sim/internal/lab"
@@ -194,14 +195,36 @@ func TextOf(s *scenario.Scenario) string {
 	return string(seedless.TOML())
 }
 
-// WithDurationSet returns a stored scenario as if the user had set its duration, on which a remark
-// depends.
-func WithDurationSet(s *scenario.Scenario) (*scenario.Scenario, error) {
-	set := []scenario.Assignment{
-		{Key: "duration", Value: s.Cluster.Duration.String(), Origin: "-set"},
+// ChosenKeys returns the keys besides duration on which a remark depends, as far as
+// [scenario.Scenario.Has] reports them. The result of [TextOf] does not show that.
+func ChosenKeys(s *scenario.Scenario) []string {
+	return slices.DeleteFunc([]string{
+		"workload.route", "workload.timeout", "workload.give_up", "workload.retry_max",
+		"expect.min_answered_ratio", "recorded_failure",
+	}, func(key string) bool { return !s.Has(key) })
+}
+
+// WithChosen returns a stored scenario as if the user had set the given keys to their values. It
+// ignores unknown keys.
+func WithChosen(s *scenario.Scenario, keys ...string) (*scenario.Scenario, error) {
+	if len(keys) == 0 {
+		return s, nil
+	}
+	// No remark depends on the kind of the failure.
+	failure := scenario.Setting{Key: "recorded_failure", Value: scenario.FailureUnmet}
+	var set []scenario.Assignment
+	for _, setting := range append(s.Settings(), failure) {
+		if key := setting.Path(); slices.Contains(keys, key) {
+			set = append(set, scenario.Assignment{Key: key, Value: setting.Value, Origin: "-set"})
+		}
 	}
 	r, err := scenario.Read(scenario.Input{Name: s.Name + ".toml", Data: s.TOML(), Set: set})
 	return r.Scenario, err
+}
+
+// WithDurationSet is [WithChosen] for the key duration.
+func WithDurationSet(s *scenario.Scenario) (*scenario.Scenario, error) {
+	return WithChosen(s, "duration")
 }
 
 // HashOf returns the hash of text in the form used in results files.
