@@ -38,6 +38,7 @@ func (w *World) AddRequest(r client.Scripted) {
 	c := &cs.byNumber[r.Client]
 	isIdle := c.Remaining() == 0 && c.Lanes[0].Open() == 0
 	w.config.Client.Script = append(w.config.Client.Script, r)
+	w.hasRequests = true
 	for number := range cs.byNumber {
 		cs.byNumber[number].OnScripted(&r)
 	}
