@@ -41,6 +41,9 @@ func TestACaseFailsUntilItsBugIsFixed(t *testing.T) {
 				if with.Status != lab.Violated || without.Status != lab.Pass {
 					t.Fatalf("seed %d: %v with the bug, %v without it:\n%s", seed, with.Status, without.Status, text)
 				}
+				if s.Seed != nil {
+					break // the case has only this seed
+				}
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package fingerprint
 import (
 	"bytes"
 	"crypto/sha256"
+	"embed"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -21,6 +22,7 @@ import (
 	"raftkv/kv"
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/system/linked"
 	"raftkv/sim/internal/testutil/deeptest"
@@ -174,6 +176,8 @@ func TestTheRuntimeOfModulesCounts(t *testing.T) {
 // its replacement. If the contents of a dependency or guest are unknown, the executable is hashed
 // instead.
 func TestModules(t *testing.T) {
+	defer func(source embed.FS) { internal.Source = source }(internal.Source)
+	internal.Source = embed.FS{} // hashing it for each name would take seconds
 	dependency := func(path, version, sum string) *debug.Module {
 		return &debug.Module{Path: path, Version: version, Sum: sum}
 	}
