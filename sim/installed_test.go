@@ -49,6 +49,7 @@ type installation struct {
 }
 
 func install(t *testing.T) installation {
+	deeptest.OnlyFull(t, "it builds sim")
 	top := filepath.Join(t.TempDir(), "with space [1]")
 	in := installation{filepath.Join(top, "bin", "sim.exe"), filepath.Join(top, "empty"), os.Environ()}
 	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", in.binary, ".").CombinedOutput(); err != nil {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/learning/course"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // memoryHog is a submission that allocates about 100 MB and then loops forever.
@@ -24,6 +25,7 @@ void timeout(enum sim_timer timer) { __builtin_wasm_memory_grow(0, 1600); for (;
 // TestCourseSurvivesAMemoryHog checks that a submission that exhausts memory fails and that the
 // others are still graded.
 func TestCourseSurvivesAMemoryHog(t *testing.T) {
+	deeptest.OnlyFull(t, "it compiles submissions")
 	for _, tool := range []string{"clang", "wasm-ld"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip(err)

@@ -24,6 +24,7 @@ import (
 // inServerProject changes to a new directory with the scenario case.toml, in which the primary loses
 // power. The result writes a description of the test server, and returns the flag that selects it.
 func inServerProject(t *testing.T) (describe func(flags, keys string) string) {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	testdata, _ := filepath.Abs("../internal/wholeserver/goserver/testdata")
 	description, count := contents(t, testdata+"/server.toml"), 0
 	t.Chdir(t.TempDir())

@@ -33,6 +33,7 @@ const shortLimit = 300 * time.Millisecond
 // buildWithBugs builds a sim in which some functions begin with a faulty statement. It returns the binary and the
 // location of each statement, by function.
 func buildWithBugs(t *testing.T) (binary string, locations map[string]string) {
+	deeptest.OnlyFull(t, "it builds sim with bugs")
 	root, dir := repository(t), t.TempDir()
 	overlay, locations := map[string]string{}, map[string]string{}
 	replace := func(file, text string) {

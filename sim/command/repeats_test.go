@@ -9,6 +9,7 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // inOwnProcess reports whether t has a process of its own. If not, it runs t in one.
@@ -52,6 +53,7 @@ func countRuns(t *testing.T, files ...string) *int {
 }
 
 func TestRunsPerFailure(t *testing.T) {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	if !inOwnProcess(t) {
 		return
 	}

@@ -51,6 +51,7 @@ func checkZooRun(t *testing.T, bug, check string) {
 // TestZooCommand checks that sim zoo lists a bug, searches for it with each strategy, and shows a
 // run that detects it.
 func TestZooCommand(t *testing.T) {
+	deeptest.OnlyFull(t, "it builds sim with bugs")
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("the go tool is not there, with which bugs are built")
 	}

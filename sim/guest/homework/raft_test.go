@@ -16,12 +16,12 @@ import (
 const cDir = "../wasm/c"
 
 // TestTheSameInC checks that the C version of this Raft produces the same traces, which validates
-// the module interface. It tests the checked-in raft.wasm and, if clang is installed, a module
+// the module interface. It tests the checked-in raft.wasm and, with RAFTKV_FULL and clang, a module
 // built with the command at the top of raft.c.
 func TestTheSameInC(t *testing.T) {
 	protocols := []string{"homework", filepath.ToSlash(cDir) + "/raft.wasm"}
 	_, compilerErr := exec.LookPath("clang")
-	if _, linkerErr := exec.LookPath("wasm-ld"); compilerErr == nil && linkerErr == nil {
+	if _, linkerErr := exec.LookPath("wasm-ld"); deeptest.Full && compilerErr == nil && linkerErr == nil {
 		protocols = append(protocols, build(t))
 	}
 	for _, name := range []string{"default", "leader-crash", "chaos"} {

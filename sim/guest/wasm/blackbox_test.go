@@ -20,6 +20,7 @@ import (
 // It skips the test if a tool is missing.
 func buildModule(t *testing.T, dir string, tools []string, command ...string) string {
 	t.Helper()
+	deeptest.OnlyFull(t, "it compiles a module")
 	for _, tool := range tools {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is not installed", tool)

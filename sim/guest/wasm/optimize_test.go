@@ -38,6 +38,7 @@ func buildExercises(t *testing.T) []byte {
 // TestOptimize checks that a Go module computes the right results, and that its memory and the work
 // that it counts are exactly the same with and without optimization.
 func TestOptimize(t *testing.T) {
+	deeptest.OnlyFull(t, "it compiles a Go module")
 	code := buildExercises(t)
 	useTemporaryCache(t)
 	sections, _ := splitSections(code)

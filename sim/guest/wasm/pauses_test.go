@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // padding is code that does nothing but counts as much work, so that a test reaches the limit soon.
@@ -150,6 +151,7 @@ __attribute__((export_name("_initialize"))) void initialize(void) {
 
 // buildDebugSource compiles [debugSource] with clang.
 func buildDebugSource(t *testing.T, flags string) []byte {
+	deeptest.OnlyFull(t, "it compiles a module")
 	for _, tool := range []string{"clang", "wasm-ld"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip(err)

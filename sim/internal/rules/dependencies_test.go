@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // slowPackages lists packages that would each add about a CPU second or more to a first build. The
@@ -39,6 +41,7 @@ const recompiledMax = 5
 // TestEditsRecompileFewPackages tries edits that change how a package is described to its
 // importers: each adds to its main type, or moves the declarations below that type.
 func TestEditsRecompileFewPackages(t *testing.T) {
+	deeptest.OnlyFull(t, "it compiles sim several times")
 	before := actionIDs(t)
 	for _, subject := range []struct{ pkg, file, typ string }{
 		{"raft", "raft.go", "Node"},

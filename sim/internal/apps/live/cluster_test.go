@@ -16,6 +16,7 @@ import (
 	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/testutil/deeptest"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -209,6 +210,7 @@ const callsPerSequence = 30
 // TestCallsAreAScenario compares the records that the calls produce with those of the saved file, for 1,000
 // sequences of calls. Some random calls are invalid, and must have no effect.
 func TestCallsAreAScenario(t *testing.T) {
+	deeptest.OnlyFull(t, "it makes 1,000 sequences of calls")
 	const short = "workload.timeout=100ms"
 	configurations := []struct {
 		sequences uint64

@@ -27,6 +27,7 @@ const root = "../../../.."
 
 func needs(t *testing.T, programs ...string) {
 	t.Helper()
+	deeptest.OnlyFull(t, "it compiles a solution")
 	for _, p := range programs {
 		if _, err := exec.LookPath(p); err != nil {
 			t.Skipf("%s is not there", p)

@@ -14,6 +14,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 )
 
@@ -123,6 +124,7 @@ func write(t *testing.T, dir string, files map[string]string) {
 // outputOf builds a binary and returns what it prints.
 func outputOf(t *testing.T, build func(binary string) error) string {
 	t.Helper()
+	deeptest.OnlyFull(t, "it builds a program")
 	binary := filepath.Join(t.TempDir(), "a b.exe")
 	if err := build(binary); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,8 @@ import (
 	"github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/chromedp"
+
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // A Tab is a tab in a headless browser. Any console message from its pages fails the test.
@@ -75,6 +77,7 @@ func Main(m *testing.M) {
 // if no browser is installed.
 func Open(t testing.TB) *Tab {
 	t.Helper()
+	deeptest.OnlyFull(t, "it starts a browser")
 	if test, ok := t.(*testing.T); ok {
 		test.Parallel()
 	}

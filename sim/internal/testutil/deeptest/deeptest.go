@@ -1,6 +1,10 @@
-// Package deeptest selects between quick and thorough testing. By default, the whole test suite
-// takes a few minutes. If the environment variable RAFTKV_DEEP is set, as in .ci/deep, many tests
-// use more seeds, longer runs, or more cases.
+// Package deeptest selects between quick and thorough testing. By default, the test suite takes a
+// few minutes. Two environment variables extend it:
+//
+//   - RAFTKV_FULL, as in .ci/run, adds the tests that compile other programs or start a browser,
+//     and two slow ones.
+//   - RAFTKV_DEEP, as in .ci/deep, implies RAFTKV_FULL. It also adds the slowest tests, and makes
+//     many others use more seeds, longer runs, or more cases.
 package deeptest
 
 import (
@@ -22,6 +26,18 @@ func init() {
 
 // Deep reports whether RAFTKV_DEEP is set.
 var Deep = os.Getenv("RAFTKV_DEEP") != ""
+
+// Full reports whether RAFTKV_FULL or RAFTKV_DEEP is set.
+var Full = Deep || os.Getenv("RAFTKV_FULL") != ""
+
+// OnlyFull skips the test with the given reason unless [Full] is true. The message starts with a
+// marker, by which .ci/common ensures that it skips no such test.
+func OnlyFull(t testing.TB, reason string) {
+	if !Full {
+		t.Helper()
+		t.Skip("needs RAFTKV_FULL=1: " + reason)
+	}
+}
 
 // Only skips the test with the given reason unless [Deep] is true.
 func Only(t testing.TB, reason string) {

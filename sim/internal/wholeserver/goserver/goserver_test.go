@@ -38,6 +38,7 @@ func TestMain(m *testing.M) {
 // describe returns the path of a description of the server in testdata, with further flags and keys.
 // If the keys start with put, they replace all requests.
 func describe(t *testing.T, flags, keys string) string {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	text, err := os.ReadFile("testdata/server.toml")
 	dir, absErr := filepath.Abs("testdata/server")
 	if err != nil || absErr != nil {
@@ -56,6 +57,7 @@ func describe(t *testing.T, flags, keys string) string {
 
 func load(t *testing.T, description, text string) *scenario.Scenario {
 	t.Helper()
+	deeptest.OnlyFull(t, "it runs a whole server")
 	s, err := scenario.Parse("test.toml", fmt.Appendf(nil, "protocol = %q\n%s", description, text))
 	if err != nil {
 		t.Fatal(err)

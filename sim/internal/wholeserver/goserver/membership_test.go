@@ -271,6 +271,7 @@ func TestStressFindsBugsInMaintenance(t *testing.T) {
 }
 
 func TestUndescribedMaintenance(t *testing.T) {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	description := describeMembers(t, "", "add_learner =", "#", "remove =", "#")
 	for _, keys := range []string{
 		"do = 'action', node = 'n1', call = 'snapshoot'", "do = 'action', node = 'n1'",

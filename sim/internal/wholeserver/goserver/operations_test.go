@@ -112,6 +112,7 @@ func TestStressFindsTheBugsOfOptionalKeys(t *testing.T) {
 }
 
 func TestStressWithOptionalKeys(t *testing.T) {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	t.Parallel()
 	trial.Set("protocol="+describeOperations(t, "")).Run(t, trial.Seeds(1, deeptest.Of[uint64](1, 60)), "stress")
 }

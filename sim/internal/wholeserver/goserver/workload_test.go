@@ -294,5 +294,6 @@ func TestShrinkWithAWorkload(t *testing.T) {
 }
 
 func TestTrialWithAWorkload(t *testing.T) {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	trial.Set("protocol=testdata/workload.toml").Run(t, trial.Seeds(1, 2), "stress")
 }

@@ -18,6 +18,7 @@ import (
 
 // describe writes a module with one server, and returns the path of its description.
 func describe(t *testing.T, require, description string, files map[string][]byte) string {
+	deeptest.OnlyFull(t, "it builds a server")
 	dir := t.TempDir()
 	files["go.mod"] = []byte("module example.com/app\ngo 1.26\n" + require)
 	files["server.toml"] = []byte("package = '.'\nservers = 1\n" + description)

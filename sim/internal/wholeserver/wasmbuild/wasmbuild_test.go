@@ -18,6 +18,7 @@ import (
 // writeTree writes files to a new directory, and returns its path.
 func writeTree(t *testing.T, files map[string]string) string {
 	t.Helper()
+	deeptest.OnlyFull(t, "it builds a server")
 	dir := t.TempDir()
 	for name, text := range files {
 		if err := gobuild.WriteFiles(dir, map[string][]byte{name: []byte(text)}); err != nil {

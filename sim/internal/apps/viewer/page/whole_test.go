@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/deeptest"
 	_ "raftkv/sim/internal/wholeserver/goserver"
 	"raftkv/sim/scenario"
 )
@@ -46,6 +47,7 @@ expect = {min_answered_ratio = 0}`, path))
 
 // TestReportOfAWorkload checks a run in which a workload is the only client, and finds a lost write.
 func TestReportOfAWorkload(t *testing.T) {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	tab := chromium.Open(t)
 	dir, err := filepath.Abs("../../../wholeserver/goserver/testdata")
 	if err != nil {
@@ -80,6 +82,7 @@ fault = [{do = "power_loss", at = "500ms", node = "n1", for = "100ms"}]`, descri
 }
 
 func TestReportOfStaleRead(t *testing.T) {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	tab := chromium.Open(t)
 	path, result := pageOfScenario(t, faultyServer(t, "stale-read"), 1, 0)
 	if result.Violation == nil || check.AnomalyOf(result.Violation).Kind != check.StaleRead {
@@ -129,6 +132,7 @@ func TestReportOfStaleRead(t *testing.T) {
 }
 
 func TestReportOfHang(t *testing.T) {
+	deeptest.OnlyFull(t, "it runs a whole server")
 	tab := chromium.Open(t)
 	s := faultyServer(t, "deadlock")
 	path, result := pageOfScenario(t, s, 1, 0)
