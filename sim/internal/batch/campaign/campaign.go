@@ -222,10 +222,5 @@ func WithChosen(s *scenario.Scenario, keys ...string) (*scenario.Scenario, error
 	return r.Scenario, err
 }
 
-// WithDurationSet is [WithChosen] for the key duration.
-func WithDurationSet(s *scenario.Scenario) (*scenario.Scenario, error) {
-	return WithChosen(s, "duration")
-}
-
 // HashOf returns the hash of text in the form used in results files.
 func HashOf(text string) string { return fmt.Sprintf("%016x", uint64(record.Digest(text))) }

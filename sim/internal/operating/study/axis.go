@@ -108,6 +108,7 @@ func Load(axes []Axis, cells []Cell, load func(set []scenario.Assignment) (*scen
 		} else {
 			c.Scenario, c.Ignored = withoutCoverage(s)
 			c.Text, c.SetsDuration = campaign.TextOf(c.Scenario), s.Has("duration")
+			c.Chosen = campaign.ChosenKeys(s)
 		}
 		for k := range axes {
 			key := [2]int{k, valueIndex(axes, i, k)}
