@@ -131,13 +131,17 @@ func (c *logChecker) resumesAtBase(r *record.Record, s *serverView) bool {
 
 func (c *logChecker) failLogMatching(s *serverView, log, first prefix) {
 	a, b := &c.tree.nodes[log], &c.tree.nodes[first]
+	holders, logs := c.format("%v and %v", b.firstHolder, s.id), "their logs"
+	if b.firstHolder == s.id {
+		holders, logs = c.format("%v's current log and its earlier log", s.id), "they"
+	}
 	if a.entry != b.entry {
-		c.fail(LogMatching, "%v and %v have different entries at index %d in the same %v",
-			b.firstHolder, s.id, a.index, a.term)
+		c.fail(LogMatching, "%s have different entries at index %d in the same %v",
+			holders, a.index, a.term)
 		return
 	}
-	c.fail(LogMatching, "%v and %v both have %v of %v, but their logs differ at index %d",
-		b.firstHolder, s.id, a.index, a.term, c.tree.nodes[c.tree.firstMissing(log, first)].index)
+	c.fail(LogMatching, "%s both have %v of %v, but %s differ at index %d",
+		holders, a.index, a.term, logs, c.tree.nodes[c.tree.firstMissing(log, first)].index)
 }
 
 // checkAppended checks that the leader of the term has the entry that a follower appends (§5.3).

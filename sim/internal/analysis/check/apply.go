@@ -17,7 +17,7 @@ type application struct {
 // apply the same entry at each index, with the same result.
 func (c *commitChecker) onApplied(r *record.Record, s *serverView) {
 	before := s.applied
-	s.applied, s.state = r.Index, r.State
+	s.applied, s.state, s.appliedAt = r.Index, r.State, r.At
 	c.exercised[Monotonic]++
 	if r.Index != before+1 || r.Index > s.commit {
 		c.failApplyOrder(r, s, before)
@@ -86,7 +86,7 @@ func (c *commitChecker) failApplied(r *record.Record, s *serverView, first *appl
 	case first.entry != entryOf(r):
 		c.fail(StateMachineSafety, "%v applies %v of %v, but %v applied something else at "+
 			"that position, from %v",
-			s.id, r.Index, r.EntryTerm, first.server, first.term)
+			s.id, r.Index, r.EntryTerm, earlierActor(first.server, s.id), first.term)
 	case first.server != s.id:
 		c.fail(StateMachineSafety, "the state machines of %v and %v differ after %v, although "+
 			"they applied the same entries", first.server, s.id, r.Index)
@@ -95,4 +95,21 @@ func (c *commitChecker) failApplied(r *record.Record, s *serverView, first *appl
 			"%v's state machine after %v differs from what it was before the restart",
 			s.id, r.Index)
 	}
+}
+
+// earlierActor names the server that acted first, in a sentence whose subject is current.
+func earlierActor(first, current raft.ServerID) string {
+	if first == current {
+		return "it earlier"
+	}
+	return first.String()
+}
+
+// earlierState names the state of the server that first applied an index, in a sentence whose
+// subject is current.
+func earlierState(first, current raft.ServerID) string {
+	if first == current {
+		return "the state that it had when it first applied that index"
+	}
+	return first.String() + "'s state at that index"
 }

@@ -160,10 +160,7 @@ func (c *blackBoxChecker) compare(index raft.Index, this *appliedCommand) {
 		first.digest == this.digest {
 		return
 	}
-	earlier := first.server.String()
-	if first.server == this.server {
-		earlier = "it earlier"
-	}
+	earlier := earlierActor(first.server, this.server)
 	what, was := "applies "+c.describeCommand(this)+" at", "applied "+c.describeCommand(first)
 	if this.skipped {
 		what = "skips"
@@ -227,8 +224,8 @@ func (c *blackBoxChecker) onRestored(r *record.Record, s *serverView) {
 		c.fail(StateMachineSafety, "%v restores its state machine from %d bytes that are not a "+
 			"complete, unchanged snapshot", s.id, r.Count)
 	case r.Index != 0 && r.Index <= c.lastCommitted() && c.log[r.Index].state != r.State:
-		c.fail(StateMachineSafety, "%v restores a snapshot through index %d that differs from "+
-			"%v's state at that index", s.id, r.Index, c.log[r.Index].server)
+		c.fail(StateMachineSafety, "%v restores a snapshot through index %d that differs from %s",
+			s.id, r.Index, earlierState(c.log[r.Index].server, s.id))
 	}
 	s.applied, s.state = r.Index, r.State
 }

@@ -189,8 +189,8 @@ func (c *commitChecker) failCommitted(s *serverView, from, through raft.Index) {
 	i := c.firstDifference(s, through)
 	other := c.commitment(i)
 	c.fail(StateMachineSafety, "%v %s %v, but %v %s a different one, %v", s.id,
-		c.vocab.Commits, c.tree.last(*s.log.at(i)), other.leader, c.vocab.HasCommitted,
-		c.tree.last(other.log))
+		c.vocab.Commits, c.tree.last(*s.log.at(i)), earlierActor(other.leader, s.id),
+		c.vocab.HasCommitted, c.tree.last(other.log))
 	for i := max(from+1, c.committed.base); i <= through; i++ {
 		if committed := c.commitment(i); committed.answered && *s.log.at(i) != committed.log {
 			c.client.failAcknowledged(s, c.vocab.Commits, i)

@@ -109,10 +109,8 @@ func (c *snapshotChecker) checkSnapshot(r *record.Record, s *serverView) (log pr
 		c.fail(StateMachineSafety, "%v has a snapshot through %v, which no server has applied",
 			s.id, c.tree.last(log))
 	} else if a := applied.at(r.Index); r.Index > applied.base && a.state != r.State {
-		c.fail(StateMachineSafety,
-			"%v has a snapshot through %v, but the state in it differs from %v's state at "+
-				"that index",
-			s.id, c.tree.last(log), a.server)
+		c.fail(StateMachineSafety, "%v %s a snapshot through %v, but the state in it differs "+
+			"from %s", s.id, snapshotVerb(r.Kind), c.tree.last(log), earlierState(a.server, s.id))
 	}
 	if committed := c.tree.membership(log); r.Membership != committed {
 		c.fail(StateMachineSafety,
@@ -120,6 +118,19 @@ func (c *snapshotChecker) checkSnapshot(r *record.Record, s *serverView) (log pr
 			s.id, c.tree.last(log), r.Membership, committed)
 	}
 	return log, true
+}
+
+// snapshotVerb says what a server does with the snapshot in a record of the given kind.
+func snapshotVerb(kind record.Kind) string {
+	switch kind {
+	case record.SnapshotTaken:
+		return "takes"
+	case record.SnapshotInstalled:
+		return "installs"
+	case record.SnapshotRecovered:
+		return "restarts from"
+	}
+	return "has"
 }
 
 // leftBehindSnapshot returns the log covered by the snapshot in r, provided that s has that

@@ -1,7 +1,10 @@
 package check
 
 import (
+	"cmp"
+
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -15,15 +18,21 @@ type transferChecker struct {
 	pending   raft.ServerSet // servers that have just received TimeoutNow
 	eligible  raft.ServerSet // servers that could start an election when they received it
 
-	// transferring holds the leaders that have sent TimeoutNow since their election. Another server
-	// can be elected at any time after that, so they have no lease.
-	transferring raft.ServerSet
+	// firstSent holds the first TimeoutNow that each leader has sent since its election. Another
+	// server can be elected at any time after that, so the leader has no lease.
+	firstSent [raft.MaxServers + 1]timeoutNow
 
 	// terms holds the last term in which each server started an election because of TimeoutNow,
 	// and earlierTerms the one before it.
 	terms, earlierTerms [raft.MaxServers + 1]raft.Term
 
 	handovers [raft.MaxServers + 1]handover
+}
+
+// A timeoutNow describes a TimeoutNow message. The zero value means that none was sent.
+type timeoutNow struct {
+	to raft.ServerID
+	at vtime.Time
 }
 
 // A handover is a leader's transfer, from the request until the transfer timer fires. The leader
@@ -49,7 +58,7 @@ func (c *transferChecker) onRequested(r *record.Record, s *serverView) {
 }
 
 func (c *transferChecker) onBecameLeader(s *serverView) {
-	c.transferring, c.handovers[s.id] = c.transferring.Without(s.id), handover{}
+	c.firstSent[s.id], c.handovers[s.id] = timeoutNow{}, handover{}
 }
 
 // checkProposal checks that a leader accepts no proposal during a transfer.
@@ -83,7 +92,7 @@ func (c *transferChecker) onTransferTimer(s *serverView) {
 // If the leader has just left the cluster, the target's log may be incomplete, because that leader
 // can only pick the most up-to-date follower.
 func (c *transferChecker) checkSuccessor(r *record.Record, s *serverView) {
-	c.transferring = c.transferring.With(s.id)
+	c.firstSent[s.id] = cmp.Or(c.firstSent[s.id], timeoutNow{to: r.Peer, at: r.At})
 	c.onTimeoutNowIssued(s)
 	if s.logUnknown || r.Peer > raft.MaxServers {
 		return

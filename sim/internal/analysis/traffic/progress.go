@@ -173,8 +173,8 @@ func (p *Progress) Entries() (out text.Entries) {
 		return nil
 	}
 	label, period := "no progress", "for"
-	if e := p.log.last.Ending; e != 0 && e != record.Stuck && e != record.Stormed {
-		label, period = "end of run", "the last" // a limit can end a run that is making progress
+	if p.mayBeAdvancing() {
+		label, period = "end of run", "the last"
 	}
 	period += fmt.Sprintf(" %s, from %s to %s",
 		vocabulary.Duration(p.To.Sub(p.From)), Seconds(p.From), Seconds(p.To))
@@ -195,6 +195,16 @@ func (p *Progress) Entries() (out text.Entries) {
 		out = append(out, p.log.outputOf(p.Leader)...)
 	}
 	return append(out, p.log.stallEntries(p.Subject)...)
+}
+
+// mayBeAdvancing reports whether a limit has ended a run that may have been making progress. The
+// time to converge is such a limit if the subject applied a new entry in the second half of it.
+func (p *Progress) mayBeAdvancing() bool {
+	ending := p.log.last.Ending
+	if ending == record.Stuck {
+		return p.To.Sub(p.log.servers[p.Subject].advanced) <= p.To.Sub(p.log.healed.At)/2
+	}
+	return ending != 0 && ending != record.Stormed
 }
 
 func (p *Progress) serverLines() (lines []string) {

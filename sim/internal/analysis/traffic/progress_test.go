@@ -3,6 +3,7 @@ package traffic
 import (
 	"testing"
 
+	raft "raftkv/raft/api"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -29,6 +30,19 @@ func TestCannotCampaign(t *testing.T) {
 		l.Observe(&c.role)
 		if got := l.cannotCampaign(1); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestMayBeAdvancing_AfterRecentEntry(t *testing.T) {
+	for appliedAt, want := range map[vtime.Time]bool{150: false, 250: true} {
+		l := NewLog("", nil)
+		l.Observe(&record.Record{Kind: record.Started, Server: 1, Event: 1})
+		l.Observe(&record.Record{Kind: record.Healed, Servers: raft.SetOf(1), At: 100})
+		l.Observe(&record.Record{Kind: record.Applied, Server: 1, Index: 1, At: appliedAt})
+		l.Observe(&record.Record{Kind: record.Finished, Ending: record.Stuck, At: 300})
+		if got := l.Progress().mayBeAdvancing(); got != want {
+			t.Errorf("with an entry applied at %d: got %v, want %v", appliedAt, got, want)
 		}
 	}
 }
