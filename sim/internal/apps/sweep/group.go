@@ -169,6 +169,54 @@ func legacySignature(unmet []string) string {
 	return strings.Join(expected, "; ")
 }
 
+// uniqueName returns name(group). If another group has that name too, it adds what tells them
+// apart or, failing that, the group's first seed.
+func (g *groups) uniqueName(group *Group, name func(*Group) string) string {
+	namesakes := slices.DeleteFunc(slices.Clone(g.all), func(other *Group) bool {
+		return other == group || name(other) != name(group)
+	})
+	if len(namesakes) == 0 {
+		return name(group)
+	}
+	for _, describe := range []func(*Group) string{(*Group).detection, (*Group).key} {
+		detail := describe(group)
+		isShared := func(other *Group) bool { return describe(other) == detail }
+		if detail != "" && !slices.ContainsFunc(namesakes, isShared) {
+			return name(group) + ", " + detail
+		}
+	}
+	return fmt.Sprintf("%s, first with seed %d", name(group), group.Seeds[0])
+}
+
+// detection says at which kind of record the violation of g was detected, or returns "".
+func (g *Group) detection() string {
+	for kind := range record.KindCount {
+		if v := g.Shortest.Violation; v != nil && v.Kind == kind.String() {
+			return "detected when " + kind.About()
+		}
+	}
+	return ""
+}
+
+// key formats the value by which the runs of g are grouped; see [Group.includes].
+func (g *Group) key() string {
+	switch {
+	case g.Status == lab.Violated:
+		return text.Line(g.Shortest.Violation.Identity)
+	case g.eventsNeeded > 0:
+		return "while still answering requests"
+	}
+	return strings.Join(g.Reasons, ", ")
+}
+
+// heading returns the status and the title of g, which other groups may share.
+func (g *Group) heading() string {
+	return map[lab.Status]string{
+		lab.Violated: "violation of ", lab.Unmet: "expectation not met: ",
+		lab.Undecided: "inconclusive: ",
+	}[g.Status] + g.title()
+}
+
 // title returns the display name of g.
 func (g *Group) title() string {
 	if v := g.Shortest.Violation; g.Status == lab.Violated && v != nil && v.Assertion != "" {

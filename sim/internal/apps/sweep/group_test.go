@@ -10,6 +10,8 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
 
@@ -189,5 +191,35 @@ func TestGroupsBySymptom(t *testing.T) {
 	}
 	if len(g.all) != 2 || !slices.Equal(g.all[0].Seeds, []uint64{0, 2}) || g.all[0].Signature != g.all[1].Signature {
 		t.Errorf("groups %+v, want the seeds 0 and 2 in the first of two with one signature", g.all)
+	}
+}
+
+// TestGroupsHaveUniqueNames has a set of namesakes for each way in which groups can differ.
+func TestGroupsHaveUniqueNames(t *testing.T) {
+	lines := []Line{
+		failing(1, 9, "state_machine_safety", "snapshot_installed"),
+		failing(2, 9, "state_machine_safety", "snapshot_recovered"),
+		failing(3, 9, "no_panic", "panicked"), failing(4, 9, "no_panic", "panicked"),
+		lineWithStatus(5, lab.Unmet), lineWithStatus(6, lab.Unmet),
+		lineWithStatus(7, lab.Undecided), lineWithStatus(8, lab.Undecided),
+		failing(9, 9, "durability", "a_later_kind"), failing(10, 9, "durability", "another_later_kind"),
+	}
+	lines[2].Violation.Identity, lines[3].Violation.Identity = "no_panic: in raft.a", "no_panic: in raft.b"
+	lines[4].Reasons, lines[5].Reasons = []string{"expect.a"}, []string{"expect.b"}
+	lines[4].Expected, lines[5].Expected = "the same description", "the same description"
+	lines[6].Reasons, lines[7].Reasons = []string{"max_events"}, []string{"max_events"}
+	lines[7].EventsNeeded = 1000
+	r := reportOf(t, 0, mixed, lines...)
+	p := &r.scenarios[0]
+	headings, cases := map[string]bool{}, map[string]bool{}
+	suite := r.junitSuite(p, TextOptions{Width: text.Width})
+	for i, g := range p.groups.sorted() {
+		heading, _, _ := strings.Cut(section(func(w *textWriter) { w.group(p, g) }), "\n  seeds")
+		headings[heading], cases[suite.Cases[i].Name] = true, true
+		golden.Printf(t, "%s\n\t%s", heading, suite.Cases[i].Name)
+	}
+	if len(headings) != len(lines) || len(cases) != len(lines) {
+		t.Errorf("got %d headings and %d names of test cases, want %d of each",
+			len(headings), len(cases), len(lines))
 	}
 }
