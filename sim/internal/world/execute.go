@@ -97,6 +97,7 @@ func (w *World) applyEffect(s *server.Server, done server.EffectKind) bool {
 		w.processes.stop(s.ID(), w.faults.downtimeAfterExit(s.ID()))
 		w.evidence.onStopped(s.ID())
 		w.faults.onExit(s.ID())
+		w.leaderWatch.onFaults(&w.faults.Timeline)
 		return false
 	}
 	return true
