@@ -90,7 +90,7 @@ var messageCases = []twinCase{
 	{
 		name: "a leader has voted",
 		good: func(s *script) { s.bootstrap(); s.entersTerm(n1, 2, n2); s.sendsVote(n1, n2, 2) },
-		bad:  func(s *script) { s.bootstrap(); s.entersTerm(n1, 1, n2); s.sendsVote(n1, n2, 1) },
+		bad:  func(s *script) { s.bootstrap(); s.checksQuorum(); s.entersTerm(n1, 1, n2); s.sendsVote(n1, n2, 1) },
 
 		fails: SetOf(VoteOnce),
 		first: site{VoteOnce, record.Written, n1},

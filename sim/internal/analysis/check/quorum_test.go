@@ -25,7 +25,7 @@ var quorumCases = []twinCase{
 		good: func(s *script) {
 			s.bootstrap()
 			s.unansweredBeats(2 * timeoutBeats)
-			s.follows(n1, 1)
+			s.resigns()
 			s.unansweredBeats(9)
 		},
 		bad: func(s *script) { s.bootstrap(); s.unansweredBeats(2*timeoutBeats + 3) },

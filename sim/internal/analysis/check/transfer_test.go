@@ -39,7 +39,7 @@ var transferCases = []twinCase{
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1, n3)
-			s.follows(n1, 1)
+			s.resigns()
 			s.transfers(n1, n2)
 			s.startsElection(n2, 2)
 		},
