@@ -40,8 +40,8 @@ type snapshotSchedule struct {
 	// is 0 if there is no such snapshot, or if that snapshot is durable in a separate file.
 	write uint64
 
-	// missed counts the commits at which a snapshot was overdue. applied is the applied index at the
-	// last of them; it does not advance while the store is stalled and can take no snapshot.
+	// missed counts the commits at which a snapshot was overdue. applied is the applied index at
+	// the last of them; it does not advance while the store is stalled and can take no snapshot.
 	missed  int
 	applied raft.Index
 }
@@ -108,7 +108,7 @@ func (c *logSizeChecker) knowsMembership(s *serverView) bool {
 }
 
 // onSnapshotRestored handles a snapshot that s installs or recovers. It may still be writing an
-// older one of its own.
+// older one that it took.
 func (c *logSizeChecker) onSnapshotRestored(r *record.Record, s *serverView) {
 	schedule := &c.schedules[s.id]
 	schedule.newest, schedule.missed = r.Index, 0
