@@ -208,6 +208,7 @@ func FuzzReader(f *testing.F) {
 		file = append(append(file, withoutChecksum(line)...), '\n')
 	}
 	f.Add(file)
+	f.Add(bytes.Replace(file, []byte(`"shard":"1/1",`), nil, 1))
 	f.Add(asVersion4(f, "old", joined(referenceLines(&p))))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		readAgain(t, file)

@@ -145,6 +145,8 @@ func (k Kind) parseHeader(line []byte) (p Plan, summed bool, err error) {
 			"%d to %d", c.Version, oldest, k.Version)
 	case headerErr == nil && summed && !IsIntact(line):
 		headerErr = errChecksum
+	case headerErr == nil && c.Shard == Shard{}:
+		headerErr = errors.New("the field shard is missing")
 	}
 	if headerErr == nil {
 		headerErr = p.Parse()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -217,6 +218,9 @@ func FuzzParse(f *testing.F) {
 	for line := range bytes.Lines(resume(f, faulty(f, "1-2", campaign.Unsharded, false), nil, -1, 1)) {
 		object, _, _ := bytes.Cut(line, []byte(`,"checksum":"`))
 		f.Add(append(bytes.Clone(object), '}'))
+		if before, after, isHeader := bytes.Cut(object, []byte(`"shard":"1/1",`)); isHeader {
+			f.Add(slices.Concat(before, after, []byte("}")))
+		}
 	}
 	f.Fuzz(func(t *testing.T, object []byte) {
 		if len(object) == 0 {
