@@ -52,9 +52,47 @@ var beyondStress = [][]string{
 	},
 	{
 		`name="other"`, `description="it's a test"`, `seed=7`, `max_events=200`, `settle="off"`, `settle="1h"`,
-		`raft.deposed_leader="holds"`, "until_leader=true\n" + `min_duration="300ms"`, `protocol="multipaxos"`,
+		`raft.deposed_leader="holds"`, "until_leader=true\n" + `min_duration="300ms"`,
 		`workload.script=[{at="50ms",client="c1",get="a",expect="ok",expect_value={bytes="x",size=3}}]`,
 	},
+}
+
+// guestSetting is a setting of the generator, because a drawn file nearly always has a key that
+// this protocol rejects.
+const guestSetting = `protocol="multipaxos"`
+
+// eventful is a short run that passes, but meets no element of unmet.
+const eventful = `num_nodes = 3
+num_clients = 2
+duration = "1200ms"
+raft = {reads = "stale", snapshot_every = 5, trailing_entries = 0}
+network.loss = 0.05
+fault = [
+  {at = "200ms", do = "crash", node = "leader", for = "500ms"},
+  {at = "800ms", do = "add_node"},
+]
+[workload]
+stop = "1s"
+think_time = "5ms"
+timeout = "50ms"
+give_up = "100ms"
+retry = "50ms"
+keys.count = 1
+mix = {get = 1, write = 1}`
+
+// unmet has one element for each expectation. With two, a command could ignore one unnoticed.
+var unmet = []string{
+	`expect.min_answered_ratio=1`, `expect.max_unavailable="1ms"`, `expect.min_margin=1`,
+	`expect.min_leaders=9`, `expect.max_leaders=1`, `expect.max_stale="1us"`, `expect.max_change_time="1us"`,
+	`expect.at_least={leader_changed=9}`, `expect.at_most={leader_changed=0}`, `expect.sometimes=["split_vote"]`,
+	`expect.result="fail"`, `expect={result="fail",check="durability"}`,
+	`expect.max_cost.p50="1us"`, `expect.max_cost.p99="1us"`, `expect.max_cost.catch_up="1us"`,
+	`expect.max_cost.lag="1us"`, `expect.max_cost.leaderless="1us"`, `expect.max_cost.bytes=1`,
+	`expect.max_cost.elections=0.001`, `expect.max_cost.entries=0.001`, `expect.max_cost.messages=1`,
+	`expect.max_cost.resent=0.001`, `expect.max_cost.snapshots=0.001`, `expect.max_cost.syncs=0.001`,
+	`expect.max_cost.writes=0.001`,
+	`workload.script=[{at="100ms",client="c1",get="absent",expect="ok"}]` + "\nworkload.random_others=true",
+	`workload.script=[{at="100ms",client="c1",get="absent",expect_value="x"}]` + "\nworkload.random_others=true",
 }
 
 func eachCheckOff() (all []string) {
@@ -111,14 +149,32 @@ func (d drawnRun) read() (*scenario.Scenario, error) {
 	return r.Scenario, err
 }
 
-// drawRun draws a short run. It omits the overrides that the drawn file does not allow.
-func drawRun(t *rapid.T) drawnRun {
-	g, err := generator.New()
+// drawGenerated draws a short run from the space of stress, with the given overrides.
+func drawGenerated(t *rapid.T, set ...string) drawnRun {
+	var settings []scenario.Assignment
+	for _, text := range set {
+		a, err := scenario.ParseAssignment(text, "-set")
+		if err != nil {
+			t.Fatal(err)
+		}
+		settings = append(settings, a)
+	}
+	g, err := generator.New(settings...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := drawnRun{set: []string{"max_events=3000"}, seed: rapid.Uint64Max(1000).Draw(t, "seed")}
+	d := drawnRun{set: append(set, "max_events=3000"), seed: rapid.Uint64Max(1000).Draw(t, "seed")}
 	_, d.text = g.Draw(t)
+	return d
+}
+
+// drawRun draws a short run. It omits the overrides that the drawn file does not allow.
+func drawRun(t *rapid.T) drawnRun {
+	var set []string
+	if rapid.IntRange(0, 5).Draw(t, "protocol") == 2 {
+		set = append(set, guestSetting)
+	}
+	d := drawGenerated(t, set...)
 	for _, row := range beyondStress {
 		if !rapid.Bool().Draw(t, "overrides") {
 			continue
@@ -131,15 +187,65 @@ func drawRun(t *rapid.T) drawnRun {
 	return d
 }
 
-func TestEveryKeyAndVerbIsDrawn(t *testing.T) {
-	all, covered := schemakeys.All(), map[string]bool{}
-	for _, element := range slices.Concat(beyondStress...) {
+// keysOf returns the keys and verbs that occur in the given TOML documents.
+func keysOf(t *testing.T, documents ...string) map[string]bool {
+	keys := map[string]bool{}
+	for _, text := range documents {
 		var document map[string]any
-		if err := toml.Unmarshal([]byte(element), &document); err != nil {
-			t.Fatalf("%s: %v", element, err)
+		if err := toml.Unmarshal([]byte(text), &document); err != nil {
+			t.Fatalf("%s: %v", text, err)
 		}
-		schemakeys.AddUsed(covered, "", document)
-		if _, err := (drawnRun{text: `workload.retry = "50ms"`}).with(element).read(); err != nil {
+		schemakeys.AddUsed(keys, "", document)
+	}
+	return keys
+}
+
+// overrides returns everything that drawRun may add to the space of stress.
+func overrides() []string { return append(slices.Concat(beyondStress...), guestSetting) }
+
+// plain is a file that allows each of the overrides.
+var plain = drawnRun{text: `workload.retry = "50ms"`, set: []string{"max_events=3000"}, seed: 1}
+
+func isGenerated(name string) bool {
+	return schemakeys.IsGenerated(name) && !strings.HasPrefix(name, "guest")
+}
+
+// coveringRuns returns runs that together have every key and verb that is not in neverDrawn.
+func coveringRuns(t *testing.T) (runs []drawnRun) {
+	for _, element := range overrides() {
+		runs = append(runs, plain.with(element))
+	}
+	missing, overridden := schemakeys.All(), keysOf(t, overrides()...)
+	maps.DeleteFunc(missing, func(name string, _ bool) bool { return !isGenerated(name) || overridden[name] })
+	generated := rapid.Custom(func(t *rapid.T) drawnRun { return drawGenerated(t) })
+	for i := 0; len(missing) > 0; i++ {
+		if i == 20_000 {
+			t.Fatalf("no generated file has %v", slices.Sorted(maps.Keys(missing)))
+		}
+		d, before := generated.Example(i), len(missing)
+		for name := range keysOf(t, d.text) {
+			delete(missing, name)
+		}
+		if len(missing) < before {
+			runs = append(runs, d)
+		}
+	}
+	return runs
+}
+
+func TestEveryExpectationIsTried(t *testing.T) {
+	all, tried := schemakeys.All(), keysOf(t, unmet...)
+	for name := range keysOf(t, overrides()...) {
+		if all[name] && strings.HasPrefix(name, "expect.") && !tried[name] {
+			t.Errorf("add %s to unmet", name)
+		}
+	}
+}
+
+func TestEveryKeyAndVerbIsDrawn(t *testing.T) {
+	all, covered := schemakeys.All(), keysOf(t, overrides()...)
+	for _, element := range overrides() {
+		if _, err := plain.with(element).read(); err != nil {
 			t.Errorf("%s would never be drawn: %v", element, err)
 		}
 	}
@@ -152,8 +258,7 @@ func TestEveryKeyAndVerbIsDrawn(t *testing.T) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		isGenerated := schemakeys.IsGenerated(name) && !strings.HasPrefix(name, "guest")
-		if !isGenerated && !covered[name] {
+		if !isGenerated(name) && !covered[name] {
 			t.Errorf("%s is never drawn; add it to beyondStress, or to neverDrawn with a reason", name)
 		}
 	}
@@ -161,7 +266,7 @@ func TestEveryKeyAndVerbIsDrawn(t *testing.T) {
 
 func TestDrawnRunsHaveEveryStatus(t *testing.T) {
 	const cases = 100
-	counts := map[lab.Status]int{}
+	counts, guests := map[lab.Status]int{}, 0
 	var l lab.Lab
 	for i := range cases {
 		d := rapid.Custom(drawRun).Example(i)
@@ -170,8 +275,14 @@ func TestDrawnRunsHaveEveryStatus(t *testing.T) {
 			t.Fatal(err)
 		}
 		counts[l.Run(s, d.seed, nil).Status]++
+		if s.Cluster.Server.Protocol != "" {
+			guests++
+		}
 	}
-	t.Log(counts)
+	t.Log(counts, guests)
+	if guests < cases/20 {
+		t.Errorf("only %d of %d cases have another protocol", guests, cases)
+	}
 	if min(counts[lab.Pass], counts[lab.Violated], counts[lab.Unmet], counts[lab.Undecided]) < cases/20 {
 		t.Errorf("a status is rare: %v", counts)
 	}

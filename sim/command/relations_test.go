@@ -23,19 +23,42 @@ import (
 
 var relationCases = flag.Int("relations", deeptest.Of(50, 300), "the number of cases of TestCommandsAgree")
 
-// TestCommandsAgree checks that every command reports a random run in the same way.
+// TestCommandsAgree checks that every command reports a run in the same way.
 func TestCommandsAgree(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Run("unmet", agreeOnUnmet)
+	t.Run("random", agreeOnRandomRuns)
+	t.Run("every key", agreeOnEveryKey)
+}
+
+// agreeOnUnmet tries each expectation where it is not met, which few random runs do.
+func agreeOnUnmet(t *testing.T) {
+	base := drawnRun{text: eventful, seed: 1}
+	if p := newProbe(t, base); p.code != exitPass {
+		t.Fatalf("got exit code %d without an expectation", p.code)
+	}
+	for _, element := range unmet {
+		t.Run(element, func(t *testing.T) {
+			p := newProbe(t, base.with(element))
+			if len(p.scenario.Expect.Sometimes) == 0 {
+				p.equal("the status", p.run["status"], "unmet")
+			}
+			for _, flag := range []string{"", "-q"} { // each computes less than a single run
+				_, code := p.sim("sweep %s -seeds %d -keep 0 %s", p.args, p.seed, flag)
+				p.equal("the exit code of sweep "+flag, code, exitViolation)
+			}
+			p.checkStudy()
+		})
+	}
+}
+
+func agreeOnRandomRuns(t *testing.T) {
 	checks := flag.Lookup("rapid.checks").Value
 	defer checks.Set(checks.String())
 	checks.Set(strconv.Itoa(*relationCases))
-	t.Chdir(t.TempDir())
 	rapid.Check(t, func(t *rapid.T) {
 		p := newProbe(t, drawRun(t))
-		p.checkExplain()
-		p.checkSweep()
-		p.checkShards()
-		p.checkStudy()
-		p.checkBackground()
+		p.checkQuickRelations(rapid.SampledFrom([]string{"", "-q"}).Draw(t, "flag"))
 		if rapid.IntRange(0, 3).Draw(t, "slow relations") == 2 {
 			p.checkSaved()
 			p.checkShrink()
@@ -43,11 +66,31 @@ func TestCommandsAgree(t *testing.T) {
 	})
 }
 
+func agreeOnEveryKey(t *testing.T) {
+	deeptest.Only(t, "it has more than 100 cases")
+	for i, d := range coveringRuns(t) {
+		t.Run(strconv.Itoa(i), func(t *testing.T) {
+			t.Logf("seed %d, -set %q, and the file\n%s", d.seed, d.set, d.text)
+			p := newProbe(t, d)
+			p.checkQuickRelations("")
+			p.checkSaved()
+		})
+	}
+}
+
+func (p *probe) checkQuickRelations(sweepFlag string) {
+	p.checkExplain()
+	p.checkSweep(sweepFlag)
+	p.checkTwoSeeds(p.checkShards())
+	p.checkStudy()
+	p.checkBackground()
+}
+
 type jsonObject = map[string]any
 
 // A probe runs commands on one drawn run, in the current directory.
 type probe struct {
-	*rapid.T
+	rapid.TB
 	drawnRun
 	scenario *scenario.Scenario
 	args     string     // the file and its overrides
@@ -55,8 +98,8 @@ type probe struct {
 	code     int        // its exit code
 }
 
-func newProbe(t *rapid.T, d drawnRun) *probe {
-	p := &probe{T: t, drawnRun: d, args: "s.toml"}
+func newProbe(t rapid.TB, d drawnRun) *probe {
+	p := &probe{TB: t, drawnRun: d, args: "s.toml"}
 	old, err := os.ReadDir(".")
 	p.must(err)
 	for _, entry := range old {
@@ -92,9 +135,8 @@ func (p *probe) checkExplain() {
 	p.agree("explain", p.run, run, figures...)
 }
 
-func (p *probe) checkSweep() {
-	sweep := fmt.Sprintf("sweep %s -seeds %d -keep 0 %s", p.args, p.seed,
-		rapid.SampledFrom([]string{"", "-q"}).Draw(p.T, "flag"))
+func (p *probe) checkSweep(flag string) {
+	sweep := fmt.Sprintf("sweep %s -seeds %d -keep 0 %s", p.args, p.seed, flag)
 	brief, code := p.sim("%s", sweep)
 	full, _ := p.sim("%s -jsonl sweep.jsonl", sweep)
 	p.equal("the text of a sweep without -jsonl", brief, full)
@@ -114,7 +156,8 @@ func (p *probe) checkSweep() {
 	p.equal("the remarks after -resume", caveatField(resumed, "kind"), caveatField(line, "kind"))
 }
 
-func (p *probe) checkShards() {
+// checkShards sweeps two seeds, and returns the line of each.
+func (p *probe) checkShards() []jsonObject {
 	sweep := fmt.Sprintf("sweep %s -seeds %d-%d -keep 0", p.args, p.seed, p.seed+1)
 	p.sim("%s -shard 1/2 -jsonl 1.jsonl -json", sweep)
 	p.sim("%s -shard 2/2 -jsonl 2.jsonl -json", sweep)
@@ -122,6 +165,7 @@ func (p *probe) checkShards() {
 	merged, code := p.object("merge 2.jsonl 1.jsonl -keep 0")
 	p.agree("merged shards", whole, merged)
 	p.equal("the exit code of merge", code, want)
+	return []jsonObject{p.firstRun("1.jsonl"), p.firstRun("2.jsonl")}
 }
 
 func (p *probe) checkStudy() {
@@ -135,9 +179,6 @@ func (p *probe) checkStudy() {
 	if p.run["status"] == "violation" && !printedCommand.MatchString(report) {
 		p.Fatalf("no command reproduces the violation:\n%s", report)
 	}
-	if p.run["status"] == "undecided" && p.run["events_needed"] != nil {
-		p.checkLimitedStudy()
-	}
 	switch e := &p.scenario.Expect; {
 	case e.MinLeaders > 0: // a study ignores these keys, and must say so
 		p.mentions(report, "expect.min_leaders")
@@ -149,13 +190,30 @@ func (p *probe) checkStudy() {
 	}
 }
 
-// checkLimitedStudy checks that a second healthy run that reaches max_events leaves a study
-// inconclusive, as it does a sweep.
-func (p *probe) checkLimitedStudy() {
-	other, _ := p.object("replay %s -seed %d", p.args, p.seed^1)
-	if other["status"] == "undecided" && other["events_needed"] != nil {
-		_, code := p.sim("study %s -seeds %d,%d", p.args, p.seed&^1, p.seed|1)
-		p.equal("the exit code of a study of two seeds", code, exitUndecided)
+// checkTwoSeeds compares a study of two seeds with the lines of their sweep. Unlike a study of one
+// seed, it can recommend its setting.
+func (p *probe) checkTwoSeeds(swept []jsonObject) {
+	_, code := p.sim("study %s -seeds %d-%d -resume two.jsonl -j 1", p.args, p.seed, p.seed+1)
+	studied, counts := p.runs("two.jsonl"), map[any]int{}
+	p.equal("the number of runs of a study", len(studied), len(swept))
+	for i, line := range studied {
+		p.agree("a study of two seeds", swept[i], line, "trace_hash", "events_needed")
+		if e := &p.scenario.Expect; e.MinLeaders == 0 && len(e.AtLeast) == 0 { // see checkStudy
+			p.agree("a study of two seeds", swept[i], line, "status")
+		}
+		if line["status"] == "undecided" && line["events_needed"] != nil {
+			counts["limited"]++
+		} else {
+			counts[line["status"]]++
+		}
+	}
+	switch {
+	case counts["violation"]+counts["unmet"] > 0:
+		p.equal("the exit code of a study with a failure", code, exitViolation)
+	case counts["limited"] > 0 && counts["undecided"] == 0:
+		p.equal("the exit code of a study that lacks events", code, exitUndecided)
+	case counts["undecided"] > 0:
+		p.equal("whether a study with an inconclusive run passes", code == exitPass, false)
 	}
 }
 
@@ -249,11 +307,17 @@ func (p *probe) object(format string, a ...any) (o jsonObject, code int) {
 	return o, code
 }
 
-// firstRun returns the line after the header of a results file.
-func (p *probe) firstRun(file string) (o jsonObject) {
-	p.must(json.Unmarshal([]byte(strings.Split(p.contents(file), "\n")[1]), &o))
-	return o
+// runs returns the lines after the header of a results file.
+func (p *probe) runs(file string) (all []jsonObject) {
+	for line := range strings.Lines(p.contents(file)) {
+		var o jsonObject
+		p.must(json.Unmarshal([]byte(line), &o))
+		all = append(all, o)
+	}
+	return all[1:]
 }
+
+func (p *probe) firstRun(file string) jsonObject { return p.runs(file)[0] }
 
 // agree compares the given fields, or else all of them.
 func (p *probe) agree(what string, want, got jsonObject, fields ...string) {
