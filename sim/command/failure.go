@@ -88,7 +88,11 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	}
 	printer := timeline.New(&marked, o)
 	again := timelimit.Lab{Unread: lab.Unread{Identity: true}}
-	if stop != (lab.Stop{}) {
+	if result.Stuck != "" {
+		if !lab.RepeatHung(s, result, printer.Observe) {
+			return
+		}
+	} else if stop != (lab.Stop{}) {
 		newObserver().RunUntil(s, result.Seed, stop, printer.Observe)
 	} else if kept := capture.Of(result); kept.IsComplete() {
 		kept.Play(printer.Observe)

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,6 +77,11 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 		"fault = [{at = '200ms', do = 'crash', node = 'follower', for = '1s'}]")
 	writeFile(t, "transfer.toml", load+"fault = [{at = '500ms', do = 'transfer_leader', node = 'follower'}]")
 	writeFile(t, "spin.toml", "workload.script = [{at = '1s', client = 'c1', put = 'spin', value = 'v'}]")
+	writeFile(t, "lie.toml", "storage.lie_sync = 1\n"+contents(t, "install.toml"))
+	// The violation is in the batch of records that the hang keeps from the checker.
+	writeFile(t, "last.toml", "storage.lie_sync = 1\n"+
+		"workload.script = [{at = '1ms', client = 'c1', put = 'spin', value = 'v'}]")
+	both := func(more ...string) []string { return append(more, "durability", at["install"]) }
 	hang := func(more ...string) []string { return append(more, "install with seed 71", at["install"]) }
 	const command = "-scenario install.toml -seed 71"
 	for _, test := range []struct {
@@ -94,6 +100,19 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 		{"sweep transfer.toml install.toml -seeds 71-72 -j 1", exitViolation, hang(command, at["onTimeoutNow"])},
 		{"study install.toml -vary num_clients=2,3 -seeds 71-99 -j 1", exitUndecided, hang(command)},
 		{"study install.toml -seeds 71-99 -j 1 -o costs.json", exitUndecided, hang()},
+		{"lie.toml@71", exitViolation, both()},
+		{"lie.toml@71 -verify", exitViolation, both()},
+		{"lie.toml@71 -json", exitViolation, both(`"status":"violation"`, `"stuck"`)},
+		{"lie.toml@71 -set expect.result=fail", exitUndecided, both()},
+		{"last.toml@1", exitViolation, []string{"durability", at["execute"]}},
+		{"replay lie.toml@71", exitViolation, both()},
+		{"replay lie.toml@71 -until 5s -json", exitViolation, both(`"status":"violation"`, `"stuck"`)},
+		{"sweep lie.toml -seeds 71-99 -j 1", exitViolation, both("28 of 29")},
+		{"sweep lie.toml -seeds 71-99 -j 1 -json -jsonl lie.jsonl", exitViolation, both(`"stuck"`, `"repeats":false`)},
+		{"merge lie.jsonl", exitViolation, both()},
+		{"study lie.toml -seeds 71-99 -j 1", exitViolation, both()},
+		{"study lie.toml -seeds 71-99 -j 1 -json", exitViolation, both(`"status":"none"`)},
+		{"study lie.toml -vary storage.lie_sync=1,0 -seeds 71-99 -j 1", exitUndecided, both()},
 		{"transfer.toml@1", exitViolation, []string{at["onTimeoutNow"]}},
 		{"replay transfer.toml@1", exitViolation, []string{at["onTimeoutNow"]}},
 	} {
@@ -102,6 +121,19 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 		if code := cmd.ProcessState.ExitCode(); code != test.code || !mentions(string(output), test.want...) {
 			t.Errorf("sim %s: got exit code %d, want %d and %q in\n%s", test.line, code, test.code, test.want, output)
 		}
+		if strings.Contains(string(output), " shrink lie.toml") {
+			t.Errorf("sim %s advises to shrink a run that hangs:\n%s", test.line, output)
+		}
+	}
+
+	// The trace of a run that hangs is that of the correct code, up to the step that hangs.
+	hung, _ := exec.CommandContext(t.Context(), binary, "install.toml@71", "-jsonl-trace", "-").Output()
+	var correct strings.Builder
+	sim(&shell{stdout: &correct, stderr: io.Discard}, []string{"install.toml@71", "-jsonl-trace", "-"})
+	records, want := strings.Split(string(hung), "\n"), strings.Split(correct.String(), "\n")
+	n := len(records) - 2 // the index of the footer
+	if n < 2 || !slices.Equal(records[1:n], want[1:n]) || !strings.Contains(want[n], `snapshot`) {
+		t.Errorf("the trace ends with\n%s\nand the correct one continues with\n%s", records[max(0, n-1)], want[n])
 	}
 
 	// A pager that stops reading blocks the run, but not in raft/ or kv/.

@@ -19,7 +19,10 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 	}
 	defer sh.during("looking for the saved failure")()
 	result := (&timelimit.Lab{Thorough: true, Controls: &sh.controls}).Run(s, *s.Seed, nil)
-	r.stuck = result.Stuck
+	if result.Stuck != "" {
+		r.hung = &result
+		return 0
+	}
 	if !replay.NeedsSearch(s, r.saved.Saved, &result) {
 		return 0
 	}
@@ -42,7 +45,7 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 		})
 	}
 	r.searched = replay.Search(s, r.saved.Saved, &result, budget)
-	r.stuck = r.searched.Stuck
+	r.hung = r.searched.Hung
 	if r.searched.Failing != nil {
 		sh.controls = r.searched.Controls
 	}

@@ -82,7 +82,7 @@ func Explore(scope Scope, o Options) (r Result) {
 		switch value := recover().(type) {
 		case nil:
 		case watchdog.Stuck:
-			r.Stuck = string(value)
+			r.Stuck = value.Reason
 		default:
 			panic(value)
 		}

@@ -123,7 +123,7 @@ func (c *Cluster) recoverStuck() {
 	switch value := recover().(type) {
 	case nil:
 	case watchdog.Stuck:
-		c.failed, c.stuck = true, string(value)
+		c.failed, c.stuck = true, value.Reason
 		c.factory.lab, c.factory.current = nil, nil
 	default:
 		panic(value)

@@ -14,9 +14,9 @@ type Outcome struct {
 	// Failing is the first similar run with the most relevant failure, with its seed. It is nil if
 	// none is more relevant than the saved run.
 	Failing *scenario.Scenario
-	Stuck   string // why the failing run never ends; "" if it ends
-	Unmet   int    // similar runs that, like the saved run, miss an expectation
-	Passed  int    // similar runs that pass
+	Hung    *lab.Result // the result of the failing run if it hangs, or else nil
+	Unmet   int         // similar runs that, like the saved run, miss an expectation
+	Passed  int         // similar runs that pass
 	Others  []lab.OtherFailure
 
 	Controls lab.Controls // of Failing
@@ -75,7 +75,7 @@ func (o *Outcome) add(a attempt) (isFound bool) {
 		found = o.addOther(*a.other)
 	}
 	if found > o.best {
-		o.best, o.Failing, o.Stuck, o.isOriginal = found, a.failing, a.stuck, a.isOriginal
+		o.best, o.Failing, o.Hung, o.isOriginal = found, a.failing, a.hung, a.isOriginal
 		o.Controls = a.controls
 	}
 	return found == savedFailure

@@ -97,7 +97,7 @@ func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Bu
 type attempt struct {
 	events  uint64
 	unmet   bool               // the run missed an expectation, and only its seed differs
-	stuck   string             // as in [lab.Result]
+	hung    *lab.Result        // nil unless the run hangs
 	failing *scenario.Scenario // nil if the run does not count as a failure
 
 	other    *lab.OtherFailure // see otherOf
@@ -112,10 +112,10 @@ func try(l *timelimit.Lab, v variant, saved scenario.Saved, events uint64) attem
 	limited.Cluster.MaxEvents = events
 	l.Thorough = failure == check.ValidState.String()
 	r := l.Run(&limited, *limited.Seed, nil)
-	a := attempt{events: r.Events, unmet: r.Status == lab.Unmet && v.onlySeed, stuck: r.Stuck}
+	a := attempt{events: r.Events, unmet: r.Status == lab.Unmet && v.onlySeed}
 	a.passed, a.isOriginal = r.Status == lab.Pass, v.isOriginal
-	if a.stuck != "" {
-		a.failing = v.scenario
+	if r.Stuck != "" {
+		a.failing, a.hung = v.scenario, &r
 		return a
 	}
 	if !v.reproduces(failure, &r) {

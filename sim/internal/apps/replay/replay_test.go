@@ -171,7 +171,7 @@ func init() {
 func TestAHangIsAFailure(t *testing.T) {
 	s, r := passing(t, lyingDisks)
 	s.Cluster.Server.Protocol = "hanging"
-	if got := Search(s.Scenario, s.Saved, r, Full); got.Failing == nil || got.Stuck == "" || got.Runs != 1 {
+	if got := Search(s.Scenario, s.Saved, r, Full); got.Failing == nil || got.Hung == nil || got.Runs != 1 {
 		t.Errorf("got %+v, want the first run to hang", got)
 	}
 }

@@ -79,8 +79,8 @@ func (g *Group) includes(l *Line) bool {
 	switch {
 	case g.Status != l.Status, (g.eventsNeeded > 0) != (l.EventsNeeded > 0):
 		return false
-	case l.Status == lab.Violated:
-		return g.Shortest.identity() == l.identity()
+	case l.Status == lab.Violated: // a run that hangs would keep the others from being rerun
+		return g.Shortest.identity() == l.identity() && g.Shortest.hasHung() == l.hasHung()
 	case len(g.Reasons) > 0 && len(l.Reasons) > 0:
 		return slices.Equal(g.Reasons, l.Reasons)
 	}
@@ -235,6 +235,9 @@ func (g *Group) title() string {
 			name += ": " + own
 		} else if own, ok := strings.CutPrefix(v.Identity, check.NoPanic.String()+": "); ok {
 			name += ": " + text.Line(own)
+		}
+		if g.Shortest.hasHung() {
+			name += ", followed by a hang"
 		}
 		return name
 	}

@@ -65,6 +65,7 @@ type scenarioReport struct {
 	means     means
 	searched  uint64 // runs with a full linearizability search
 	spared    uint64 // runs in which a fault skipped a target
+	hung      uint64 // runs that hung, whose faults are unknown
 	unapplied caveat.Unapplied
 	exempt    caveat.Exempt
 	caveats   caveat.Tally
@@ -189,6 +190,9 @@ func (p *scenarioReport) add(l *Line) {
 	p.means.add(l)
 	p.idleIn.add(l.Idle)
 	p.exercised = p.exercised || len(l.Idle)+len(p.subject.Off) < len(check.Checks())
+	if l.hasHung() {
+		p.hung++
+	}
 	if l.Searched > 0 {
 		p.searched++
 	}

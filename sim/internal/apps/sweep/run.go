@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"slices"
 	"sync/atomic"
 
 	"raftkv/sim/internal/batch/campaign"
@@ -66,7 +65,7 @@ func (s *Subject) run(sim *timelimit.Lab, seed uint64) lab.Result {
 // needsRerun reports whether a run of s that has not passed is worth confirming. A hang in raft/ or
 // kv/ would occupy another core, and a run that only lacks events is long and shows no failure.
 func (r *Report) needsRerun(s *Subject, l *Line) bool {
-	hasHung := s.Scenario.Cluster.Server.Protocol == "" && slices.Contains(l.Reasons, reasonStuck)
+	hasHung := s.Scenario.Cluster.Server.Protocol == "" && l.hasHung()
 	return !hasHung && (l.EventsNeeded == 0 || !r.TextOnly)
 }
 

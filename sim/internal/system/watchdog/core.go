@@ -29,6 +29,16 @@ func DoCore(f func(*Call)) {
 	}, func(s *stall) string { return c.core.check(s, coreLocation) })
 }
 
+// RepeatCore is like [DoCore] for a function f that repeats a run that has hung. At the last call
+// of [Call.Step] before the hang, it calls atLastStep on the goroutine of f, blocks that goroutine
+// forever, and returns. hang.Steps must not be 0.
+func RepeatCore(hang Stuck, f func(*Call), atLastStep func()) {
+	DoCore(func(c *Call) {
+		c.freeSteps, c.atLastStep = hang.Steps, atLastStep // BeginRun adds a step
+		f(c)
+	})
+}
+
 // A coreRun is the run that a call of [DoCore] is simulating.
 type coreRun struct {
 	goroutine string // see currentGoroutine; set before the first run
@@ -36,6 +46,7 @@ type coreRun struct {
 	mutex     sync.Mutex // guards the following fields
 	scenario  string
 	seed      uint64
+	firstStep uint64 // the value of Call.steps at the start of the run
 	isRunning bool
 	hasWarned bool
 }
@@ -47,6 +58,17 @@ func (c *Call) BeginRun(scenario string, seed uint64) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.scenario, r.seed, r.isRunning, r.hasWarned = scenario, seed, true, false
+	r.firstStep = c.steps.Load()
+}
+
+// stepsUntil returns [Stuck].Steps for the given value of Call.steps.
+func (r *coreRun) stepsUntil(steps uint64) uint64 {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if !r.isRunning {
+		return 0
+	}
+	return steps - r.firstStep
 }
 
 // EndRun reports that the run has ended or paused. Like [Call.Step], it blocks forever if the call

@@ -10,7 +10,7 @@ import (
 func TestOnlyTimeInCoreCounts(t *testing.T) {
 	const tick = 100 * time.Millisecond
 	for _, outside := range []time.Duration{0, Limit - time.Second, time.Hour} {
-		var c Call
+		c := Call{freeSteps: abandoned}
 		var s stall
 		c.BeginRun("install", 7041)
 		samples, reason := 0, ""
@@ -41,7 +41,7 @@ func expectNames(t *testing.T, message string, names ...string) {
 }
 
 func TestNoHangBetweenRuns(t *testing.T) {
-	var c Call
+	c := Call{freeSteps: abandoned}
 	c.BeginRun("install", 1)
 	c.EndRun()
 	inCore := func(string) string { return "kv/store.go:7" }
@@ -54,7 +54,7 @@ func TestLowMemoryWarnsOncePerRun(t *testing.T) {
 	var warnings []string
 	WatchCore(func(message string) { warnings = append(warnings, message) })
 	defer WatchCore(nil)
-	var c Call
+	c := Call{freeSteps: abandoned}
 	for seed, where := range []string{"kv/store.go:7", "", "raft/log.go:7"} {
 		c.BeginRun("large", uint64(seed))
 		for range 3 {
@@ -102,6 +102,36 @@ raftkv/kv.(*Store).Apply(...)
 	} {
 		if got := coreLocationIn(tracebacks, goroutine); got != want {
 			t.Errorf("%sis at %q, want %q", goroutine, got, want)
+		}
+	}
+}
+
+// TestRepeatStopsAtTheLastStep abandons the second run of a call, and repeats that run.
+func TestRepeatStopsAtTheLastStep(t *testing.T) {
+	defer func(limit time.Duration) { Limit = limit }(Limit)
+	Limit = 100 * time.Millisecond
+	for _, last := range []int{1, 2, 7} {
+		run := func(c *Call, steps int, begun *int) {
+			c.BeginRun("loop", 1)
+			for *begun = 1; *begun <= steps; *begun++ {
+				c.Step()
+			}
+		}
+		hasHung := make(chan struct{})
+		hang := Catch(func() {
+			new(Call).do(func(c *Call) {
+				run(c, 3, new(int))
+				c.EndRun()
+				run(c, last, new(int))
+				close(hasHung)
+				select {}
+			}, func(*stall) string { <-hasHung; return "it hangs" })
+		})
+		var begun, got int
+		var call *Call
+		RepeatCore(*hang, func(c *Call) { call = c; run(c, 100, &begun) }, func() { call.Step(); got = begun })
+		if got != last || begun != last {
+			t.Errorf("the repetition has stopped at step %d and reached step %d, want %d", got, begun, last)
 		}
 	}
 }

@@ -25,9 +25,15 @@ var Limit = 10 * time.Second
 // end the process, which is the only way to stop the guest.
 var OnOutOfMemory = func(reason string) { panic("watchdog: " + reason) }
 
-// Stuck is the panic value for a call that did not return. It holds a description of the problem.
-// The call's goroutine is leaked, along with all memory that it references.
-type Stuck string
+// Stuck is the panic value for a call that did not return. The call's goroutine is leaked, along
+// with all memory that it references.
+type Stuck struct {
+	Reason string // describes the problem
+	Steps  uint64 // the calls of [Call.Step] since [Call.BeginRun]; 0 for a guest
+}
+
+// String returns the reason.
+func (s Stuck) String() string { return s.Reason }
 
 // A Call is an invocation of [Do] that is in progress.
 type Call struct {
@@ -36,6 +42,9 @@ type Call struct {
 	survived bool
 	panicked *Panic
 	core     coreRun // only for [DoCore]
+
+	freeSteps  uint64 // the highest value of steps with which [Call.Step] returns
+	atLastStep func() // only for [RepeatCore]
 }
 
 // abandoned is the value of Call.steps that marks a call on which [Do] has given up.
@@ -56,7 +65,7 @@ func Do(name string, hasTime func() bool, f func(*Call)) {
 
 // do implements [Do]. After each tick without a step, it gives up if giveUp returns a reason.
 func (c *Call) do(f func(*Call), giveUp func(*stall) (reason string)) {
-	c.ended = make(chan struct{})
+	c.ended, c.freeSteps = make(chan struct{}), abandoned
 	go func() {
 		defer close(c.ended)
 		defer func() {
@@ -82,27 +91,39 @@ func (c *Call) do(f func(*Call), giveUp func(*stall) (reason string)) {
 	}
 }
 
-// Catch calls f. If f panics with [Stuck], Catch returns the description, and otherwise "".
-func Catch(f func()) (reason string) {
+// Catch calls f. If f panics with [Stuck], Catch returns that value, and otherwise nil.
+func Catch(f func()) (hang *Stuck) {
 	defer func() {
 		switch value := recover().(type) {
 		case nil:
 		case Stuck:
-			reason = string(value)
+			hang = &value
 		default:
 			panic(value)
 		}
 	}()
 	f()
-	return ""
+	return nil
 }
 
 // Step reports that the guest has completed a step. If [Do] has abandoned the call, Step blocks
 // forever.
 func (c *Call) Step() {
-	if c != nil && c.steps.Add(1) > abandoned {
-		select {}
+	if c != nil && c.steps.Add(1) > c.freeSteps {
+		c.halt()
 	}
+}
+
+// halt blocks forever. Unless the call has been abandoned, it first ends it as [RepeatCore] says.
+func (c *Call) halt() {
+	if c.steps.Load() < abandoned {
+		c.freeSteps = abandoned
+		c.atLastStep()
+		c.Step()
+		c.survived = true
+		close(c.ended)
+	}
+	select {}
 }
 
 // AllowGoexit makes [Do] return normally even if the function that it called exits its goroutine.
@@ -141,7 +162,7 @@ func (c *Call) wait(giveUp func(*stall) (reason string)) {
 		s.lacksMemory = all > sysinfo.MemoryLimit()
 		if reason := giveUp(&s); reason != "" && c.steps.CompareAndSwap(steps, abandoned) {
 			leaked.Add(1)
-			panic(Stuck(reason))
+			panic(Stuck{reason, c.core.stepsUntil(steps)})
 		}
 	}
 }
