@@ -22,6 +22,7 @@ func useTemporaryCache(t *testing.T) {
 }
 
 func buildExercises(t *testing.T) []byte {
+	deeptest.OnlyFull(t, "it compiles a Go module")
 	path := filepath.Join(t.TempDir(), "exercise.wasm")
 	build := exec.Command("go", "build", "-buildmode=c-shared", "-o", path, "./testdata/exercise")
 	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS="+gobuild.Flags)
@@ -38,7 +39,6 @@ func buildExercises(t *testing.T) []byte {
 // TestOptimize checks that a Go module computes the right results, and that its memory and the work
 // that it counts are exactly the same with and without optimization.
 func TestOptimize(t *testing.T) {
-	deeptest.OnlyFull(t, "it compiles a Go module")
 	code := buildExercises(t)
 	useTemporaryCache(t)
 	sections, _ := splitSections(code)
