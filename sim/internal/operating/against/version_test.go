@@ -15,6 +15,7 @@ import (
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -46,6 +47,7 @@ func tempRepo(t *testing.T) (root string, write func(name, text string), run fun
 // TestSubmodules checks that a revision is built with the submodules of that commit. The working
 // tree must be built with its current submodules, whatever the baseline is.
 func TestSubmodules(t *testing.T) {
+	deeptest.OnlyFull(t, "it builds programs")
 	root, write, git := tempRepo(t)
 	write("go.mod", "module own\ngo 1.22\n")
 	write("main.go", "package main\nimport (\"own/lib\"; \"os\")\nfunc main() { os.Stdout.WriteString(lib.Format) }\n")
@@ -74,6 +76,7 @@ func TestSubmodules(t *testing.T) {
 // TestRevisions checks that a revision is built as it was committed, even if its files have changed
 // since. The module may be anywhere in the repository.
 func TestRevisions(t *testing.T) {
+	deeptest.OnlyFull(t, "it builds programs")
 	root, write, git := tempRepo(t)
 	write("library/go.mod", "module library\ngo 1.22\n")
 	write("library/a.go", "package library\nconst Format = \"raftkv-trace \"\n")
