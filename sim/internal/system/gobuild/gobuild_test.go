@@ -214,6 +214,7 @@ func TestOverlayBelowSymbolicLink(t *testing.T) {
 // TestWorkDirectoryIsNextToTheBinary checks that go build keeps its temporary files in the binary's
 // directory. The caller removes that directory, which also cleans up after an interrupted build.
 func TestWorkDirectoryIsNextToTheBinary(t *testing.T) {
+	deeptest.OnlyFull(t, "it builds a program")
 	setUp(t)
 	root, _ := Unpack()
 	dir := t.TempDir()

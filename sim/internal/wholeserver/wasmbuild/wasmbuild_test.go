@@ -222,6 +222,7 @@ func TestProjects(t *testing.T) {
 }
 
 func TestDeriveNeedsNoCheckout(t *testing.T) {
+	deeptest.OnlyFull(t, "it builds a program")
 	t.Chdir(t.TempDir())
 	if _, err := Tool(t.Context(), deriveDir); err != nil {
 		t.Error(err)
