@@ -3,7 +3,7 @@ package chart_test
 import (
 	"bytes"
 	"encoding/xml"
-	"slices"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -66,17 +66,43 @@ func TestThroughput_BacklogAfterHealingHasItsOwnRow(t *testing.T) {
 			t.Errorf("from %ss: got %d ops/s, want at most 150", row["from_s"], rate)
 		}
 	}
-	highest, texts := 0, canvasOf(t, pictures["throughput"]).Texts
-	for _, label := range texts {
+	if highest, omitted := scaleOf(t, pictures["throughput"]); highest != 100 || omitted != last["answered"] {
+		t.Errorf("got an axis up to %d ops/s and %q requests off it, want 100 and %s", highest, omitted,
+			last["answered"])
+	}
+}
+
+// scaleOf returns the highest rate on the axis of a throughput chart, and the number of requests
+// that its title reports as off the scale, or "".
+func scaleOf(t *testing.T, p chart.Picture) (highest int, omitted string) {
+	for _, label := range canvasOf(t, p).Texts {
 		if rate, err := strconv.Atoi(strings.TrimSuffix(label, "/s")); err == nil {
 			highest = max(highest, rate)
 		}
+		if count := regexp.MustCompile(`(\d+) requests?`).FindStringSubmatch(label); count != nil {
+			omitted = count[1]
+		}
 	}
-	if highest < 100 || highest > 150 {
-		t.Errorf("got an axis up to %d ops/s, want 100 to 150", highest)
-	}
-	if !slices.ContainsFunc(texts, func(s string) bool { return strings.Contains(s, " "+last["answered"]+" ") }) {
-		t.Errorf("got the texts %q, want one that counts the %s requests off the scale", texts, last["answered"])
+	return highest, omitted
+}
+
+func TestThroughput_OnlyABacklogIsOffTheScale(t *testing.T) {
+	for _, test := range []struct {
+		name, latency, load string
+		isOff               bool
+	}{
+		{"a drain of several intervals", `"100ms"`, "arrivals = {rate = 200}\ntimeout = '1m'", true},
+		{"a few late requests", `"1ms"`, "arrivals = {rate = 90}", false},
+	} {
+		pictures, _ := draw(t, "load", strings.Replace(slowServer, `"1ms"`, test.latency, 1)+test.load)
+		last := rows(t, pictures["throughput"])
+		if to := digits(t, last[len(last)-1]["to_s"]); to <= 10e6 {
+			t.Fatalf("%s: the chart ends at %d µs, want responses after healing", test.name, to)
+		}
+		if highest, omitted := scaleOf(t, pictures["throughput"]); highest > 250 || (omitted != "") != test.isOff {
+			t.Errorf("%s: got an axis up to %d ops/s and %q requests off it, want at most 250; off the scale: %v",
+				test.name, highest, omitted, test.isOff)
+		}
 	}
 }
 
