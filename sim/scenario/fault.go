@@ -10,6 +10,7 @@ import (
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 )
@@ -399,8 +400,9 @@ func readGroups(r *toml.Reader, n *toml.Node) (list []side, valid bool) {
 // warnOfSlowGroupCommit warns of group commit in a scenario that lists a slow_cpu fault.
 func warnOfSlowGroupCommit(r *toml.Reader, root *toml.Node, s *Scenario) {
 	isSlow := func(f fault.Fault) bool { return f.Do == record.SlowCPU }
-	if n := nodeAt(root, "storage.group_commit"); s.Cluster.Server.GroupCommit &&
-		isChosen(r, root, n) && slices.ContainsFunc(s.Cluster.Faults, isSlow) {
+	c, n := &s.Cluster, nodeAt(root, "storage.group_commit")
+	hasEffect := c.Server.GroupCommit && world.SyncsBlock(c)
+	if hasEffect && isChosen(r, root, n) && slices.ContainsFunc(c.Faults, isSlow) {
 		r.Warnf(n.At, "slow_cpu disables storage.group_commit on its servers while it lasts; "+
 			"to let writes share an fsync, remove fsync_blocks")
 	}

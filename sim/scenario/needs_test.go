@@ -44,6 +44,7 @@ func TestNeeds_WarnUntilMet(t *testing.T) {
 			"workload.pool=[{name='a',num_clients=1,requests_per_client=1,region='eu'}]"}},
 		{"storage.group_commit = true", []string{
 			"storage.fsync_blocks=true", "server=[{name='n1',fsync_blocks=true}]", "storage.group_commit=false"}},
+		{"storage.group_commit = true\nfault = [{at = '0s', do = 'slow_cpu', node = 'n1', by = '1ms'}]", nil},
 		{"store.sessions_max = 1", []string{"workload.retry=50ms"}},
 		{"store.sessions_max = 1\nworkload = {retry = '50ms', sessions = false}", []string{"workload.sessions=true"}},
 		{"groups = {count = 100, writes = 1000, value_size = '64KB'}\n" +
