@@ -7,13 +7,24 @@ import "fmt"
 
 // needsEvents reports whether a cell may be the one to recommend, but has healthy runs that reached
 // max_events. Such a cell has no other failure, and is not clearly worse than the best. Its runs
-// are shorter than the others, so a difference within the tolerance does not count.
+// are shorter than the others, so only a metric that cannot improve later can show that.
 func (r *Report) needsEvents(cell int) bool {
 	if row := &r.Rows[cell]; row.limited == 0 || row.limited < row.failed {
 		return false
 	}
-	isWorse := r.best >= 0 && r.loss(cell, r.best, r.By).Low() > r.threshold()
+	isWorse := r.best >= 0 && r.By.onlyWorsens() && r.loss(cell, r.best, r.By).Low() > r.threshold()
 	return !isWorse
+}
+
+// onlyWorsens reports whether m is a total or a maximum, which the rest of a run cannot improve.
+// A percentile or a rate can improve, as when an early fault dominates a short run.
+func (m *Metric) onlyWorsens() bool {
+	switch m.Name {
+	case "outage", "longest", "leaderless", "failover", "elections", "downtime", "standstill",
+		"marginless", "staleness", "recovery":
+		return true
+	}
+	return false
 }
 
 // eventsNeeded returns a value of max_events that suffices for all cells that need more events, and

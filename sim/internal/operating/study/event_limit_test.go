@@ -15,23 +15,29 @@ func TestEventLimit_PreventsRecommendationUnlessClearlyWorse(t *testing.T) {
 	stuck, violated := run{Status: lab.Undecided}, run{Status: lab.Violated}
 	for _, test := range []struct {
 		name, seeds string
-		p99         float64        // of the second cell; that of the first is 100
+		by          string
+		value       float64        // of the second cell; that of the first is 100
 		failures    map[uint64]run // of the second cell, by seed
 		status      Status
 		limit       uint64
 	}{
-		{"better", "1-20", 50, map[uint64]run{1: healthy(700)}, Undecided, 700},
-		{"equal", "1-20", 100, map[uint64]run{1: healthy(700)}, Undecided, 700},
-		{"within the tolerance", "1-20", 105, map[uint64]run{1: healthy(700)}, Undecided, 700},
-		{"not measured", "1-20", math.NaN(), map[uint64]run{1: healthy(700)}, Undecided, 700},
-		{"one seed", "1", 200, map[uint64]run{1: healthy(700)}, Undecided, 700},
-		{"late", "1-20", 50, map[uint64]run{12: healthy(700), 13: healthy(900), 14: healthy(800)}, Undecided, 900},
-		{"clearly worse", "1-20", 200, map[uint64]run{1: healthy(700)}, Answered, 0},
-		{"also violated", "1-20", 50, map[uint64]run{1: healthy(700), 2: violated}, Answered, 0},
-		{"also stuck", "1-20", 50, map[uint64]run{1: healthy(700), 2: stuck}, Answered, 0},
+		{"better", "1-20", "outage", 50, map[uint64]run{1: healthy(700)}, Undecided, 700},
+		{"equal", "1-20", "outage", 100, map[uint64]run{1: healthy(700)}, Undecided, 700},
+		{"within the tolerance", "1-20", "outage", 105, map[uint64]run{1: healthy(700)}, Undecided, 700},
+		{"not measured", "1-20", "outage", math.NaN(), map[uint64]run{1: healthy(700)}, Undecided, 700},
+		{"one seed", "1", "outage", 200, map[uint64]run{1: healthy(700)}, Undecided, 700},
+		{"late", "1-20", "p99", 50, map[uint64]run{12: healthy(700), 13: healthy(900), 14: healthy(800)},
+			Undecided, 900},
+		{"clearly worse", "1-20", "outage", 200, map[uint64]run{1: healthy(700)}, Answered, 0},
+		{"worse so far", "1-20", "p99", 200, map[uint64]run{1: healthy(700)}, Undecided, 700},
+		{"also violated", "1-20", "outage", 50, map[uint64]run{1: healthy(700), 2: violated}, Answered, 0},
+		{"also stuck", "1-20", "outage", 50, map[uint64]run{1: healthy(700), 2: stuck}, Answered, 0},
 	} {
-		p99 := []float64{100, test.p99}
-		s := synthetic(t, test.seeds, 2, func(cell int, _, _ *rand.Rand) float64 { return p99[cell] })
+		values := []float64{100, test.value}
+		s := synthetic(t, test.seeds, 2, func(cell int, _, _ *rand.Rand) float64 { return values[cell] })
+		if err := s.CompareBy(test.by); err != nil {
+			t.Fatal(err)
+		}
 		passing := s.runCell
 		s.runCell = func(w *timelimit.Lab, cell int, seed uint64) run {
 			one := passing(w, cell, seed)

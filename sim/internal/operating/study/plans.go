@@ -42,6 +42,9 @@ func (p *Plan) DefaultBy() string {
 	if len(plans) == 0 || slices.ContainsFunc(plans, isBlackBox) { // fault tolerance is unknown
 		return DefaultMetric
 	}
+	if p.variation() == (variation{clients: true}) { // planMetrics would exclude their effect
+		return DefaultMetric
+	}
 	for i, name := range planMetrics[:len(planMetrics)-1] {
 		m, _ := MetricNamed(name)
 		least, most := math.Inf(1), 0.0
