@@ -53,7 +53,7 @@ var borderlineCases = []twinCase{
 	},
 	{
 		name: "who leads has voted, though it asked nobody",
-		good: func(s *script) { s.leadsAlone(); s.entersTerm(n1, 2, n2); s.sendsVote(n1, n2, 2) },
+		good: func(s *script) { s.leadsAlone(); s.follows(n2, 2); s.entersTerm(n1, 2, n2); s.sendsVote(n1, n2, 2) },
 		bad:  func(s *script) { s.leadsAlone(); s.writesVote(n1, 1, n2); s.persists(n1); s.sendsVote(n1, n2, 1) },
 
 		fails: SetOf(VoteOnce),

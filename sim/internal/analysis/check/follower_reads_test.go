@@ -22,7 +22,7 @@ func TestFollowerReads(t *testing.T) {
 	indexToN3 := func(s *script) { s.sendsReadIndex(n3) }
 	round := (*script).heartbeatRound
 	wait := func(s *script) { s.waits(lease) }
-	stepDown := func(s *script) { s.follows(n1, 2) }
+	stepDown := func(s *script) { s.follows(n3, 2); s.follows(n1, 2) }
 	stale := site{ReadCurrent, record.Answered, n2}
 	for _, test := range []struct {
 		name  string

@@ -89,7 +89,7 @@ var messageCases = []twinCase{
 	},
 	{
 		name: "a leader has voted",
-		good: func(s *script) { s.bootstrap(); s.entersTerm(n1, 2, n2); s.sendsVote(n1, n2, 2) },
+		good: func(s *script) { s.bootstrap(); s.follows(n2, 2); s.entersTerm(n1, 2, n2); s.sendsVote(n1, n2, 2) },
 		bad:  func(s *script) { s.bootstrap(); s.checksQuorum(); s.entersTerm(n1, 1, n2); s.sendsVote(n1, n2, 1) },
 
 		fails: SetOf(VoteOnce),
@@ -341,6 +341,7 @@ var messageCases = []twinCase{
 		name: "what a follower takes in stands in the leader's log",
 		good: func(s *script) {
 			s.bootstrap()
+			s.follows(n2, 2)
 			s.follows(n1, 2)
 			s.persistsEntry(2, 1, "x", n3)
 			s.acknowledges(n3, n1, 1, 2, 1)
