@@ -5,6 +5,7 @@ import (
 	"io"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -107,12 +108,13 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 		{"last.toml@1", exitViolation, []string{"durability", at["execute"]}},
 		{"replay lie.toml@71", exitViolation, both()},
 		{"replay lie.toml@71 -until 5s -json", exitViolation, both(`"status":"violation"`, `"stuck"`)},
-		{"sweep lie.toml -seeds 71-99 -j 1", exitViolation, both("28 of 29")},
+		{"sweep lie.toml -seeds 71-99 -j 1 -junit lie.xml", exitViolation, both("28 of 29")},
 		{"sweep lie.toml -seeds 71-99 -j 1 -json -jsonl lie.jsonl", exitViolation, both(`"stuck"`, `"repeats":false`)},
 		{"merge lie.jsonl", exitViolation, both()},
 		{"study lie.toml -seeds 71-99 -j 1", exitViolation, both()},
 		{"study lie.toml -seeds 71-99 -j 1 -json", exitViolation, both(`"status":"none"`)},
-		{"study lie.toml -vary storage.lie_sync=1,0 -seeds 71-99 -j 1", exitUndecided, both()},
+		{"study lie.toml -vary storage.lie_sync=1,0 -seeds 71-99 -j 1 -resume study.jsonl", exitUndecided, both()},
+		{"merge study.jsonl", exitUndecided, both()},
 		{"transfer.toml@1", exitViolation, []string{at["onTimeoutNow"]}},
 		{"replay transfer.toml@1", exitViolation, []string{at["onTimeoutNow"]}},
 	} {
@@ -126,6 +128,10 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 		}
 	}
 
+	if report := contents(t, "lie.xml"); !regexp.MustCompile(`<testcase [^>]*name="[^"]* hang"`).MatchString(report) {
+		t.Errorf("got no test case whose name ends with the hang:\n%s", report)
+	}
+
 	// The trace of a run that hangs is that of the correct code, up to the step that hangs.
 	hung, _ := exec.CommandContext(t.Context(), binary, "install.toml@71", "-jsonl-trace", "-").Output()
 	var correct strings.Builder
@@ -134,6 +140,12 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 	n := len(records) - 2 // the index of the footer
 	if n < 2 || !slices.Equal(records[1:n], want[1:n]) || !strings.Contains(want[n], `snapshot`) {
 		t.Errorf("the trace ends with\n%s\nand the correct one continues with\n%s", records[max(0, n-1)], want[n])
+	}
+
+	// After a hang in kv/, the trace includes the commit of the entry whose command hangs.
+	hung, _ = exec.CommandContext(t.Context(), binary, "spin.toml@1", "-jsonl-trace", "-").Output()
+	if _, later, _ := strings.Cut(string(hung), `"kind":"proposed"`); !strings.Contains(later, `"kind":"committed"`) {
+		t.Errorf("got no commit after the proposal:\n%s", later)
 	}
 
 	// A pager that stops reading blocks the run, but not in raft/ or kv/.

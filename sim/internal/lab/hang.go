@@ -83,8 +83,8 @@ func (l *Lab) repeatUntil(
 func (r *Result) writeHang(b *verdictWriter) {
 	b.entry("stuck", "%s", r.Stuck)
 	if r.hang != nil {
-		b.entry("checked", "up to %v, event %d; the checks and the timeline lack any records "+
-			"since the last step of raft/ began", r.hang.at, r.hang.event)
+		b.entry("checked", "up to %v, event %d; later records are missing from the checks and "+
+			"the timeline", r.hang.at, r.hang.event)
 	} else if r.Guest == nil {
 		b.entry("checked", "nothing; the timeline may lack its last records")
 	}
