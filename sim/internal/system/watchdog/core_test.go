@@ -117,16 +117,18 @@ func TestRepeatStopsAtTheLastStep(t *testing.T) {
 				c.Step()
 			}
 		}
-		hasHung := make(chan struct{})
+		hung, hasHung, release := new(Call), make(chan struct{}), make(chan struct{})
 		hang := Catch(func() {
-			new(Call).do(func(c *Call) {
+			hung.do(func(c *Call) {
 				run(c, 3, new(int))
 				c.EndRun()
 				run(c, last, new(int))
 				close(hasHung)
-				select {}
+				<-release
 			}, func(*stall) string { <-hasHung; return "it hangs" })
 		})
+		close(release) // or later tests would count its goroutine as running
+		<-hung.ended
 		var begun, got int
 		var call *Call
 		RepeatCore(*hang, func(c *Call) { call = c; run(c, 100, &begun) }, func() { call.Step(); got = begun })

@@ -12,7 +12,7 @@ import (
 // detects a step that never returns.
 func TestBesideOthers(t *testing.T) {
 	defer func(limit time.Duration) { Limit = limit }(Limit)
-	Limit = 200 * time.Millisecond // half of it must exceed the delays of a busy scheduler
+	Limit = 50 * time.Millisecond
 	others := 2 * runtime.GOMAXPROCS(0)
 	stop := make(chan struct{})
 	defer close(stop)
