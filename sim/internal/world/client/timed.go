@@ -34,16 +34,13 @@ func (c *Client) Renew(due vtime.Time) (change int) {
 // IsLate reports whether the client is timed, and its load has stopped by the given time.
 func (c *Client) IsLate(due vtime.Time) bool { return c.isTimed && due >= c.config.plan.Stop }
 
-// Due returns the number of a random client's requests that have become due.
+// Due returns the number of an unscripted client's requests that have become due.
 func (c *Client) Due() uint32 { return c.begun + c.Unsent(0) }
 
-// Total returns the number of the client's requests. Those of a timed client count once they are
-// due, and those of a challenger once they begin.
+// Total returns the number of the client's requests. Those of a timed client or a challenger count
+// once they are due, even if they are still waiting for a session.
 func (c *Client) Total() uint32 {
-	switch {
-	case c.IsChallenger():
-		return c.begun
-	case c.isTimed:
+	if c.isTimed || c.IsChallenger() {
 		return c.Due()
 	}
 	return c.requests
