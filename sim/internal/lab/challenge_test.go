@@ -30,7 +30,7 @@ func TestIdleChallengersHaveNoRequests(t *testing.T) {
 // withSessions gives c4 one request, and makes each client open a session first.
 const withSessions = challenged + "workload.retry = '10ms'\nworkload.requests_per_client = 1\n"
 
-// TestUnsentChallengeIsNotRequired checks that a correct cluster passes if the run ends while a
+// TestUnsentChallengeIsNotRequired checks that a correct cluster passes if the load ends while a
 // challenger opens a session.
 func TestUnsentChallengeIsNotRequired(t *testing.T) {
 	for _, test := range []struct{ name, keys string }{
