@@ -12,7 +12,6 @@ import (
 // TestMargin checks Margin against brute force. If it takes at least n failures to prevent the
 // election of a leader, the margin must be n-1.
 func TestMargin(t *testing.T) {
-	seen := map[int]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		w := randomCluster(t)
 		smallest := len(w.servers) + 1
@@ -37,17 +36,18 @@ func TestMargin(t *testing.T) {
 		if want, _ := servers.Margin(); soon != want {
 			t.Fatalf("%+v\nwill have a margin of %d, want %d", w, soon, want)
 		}
-		seen[smallest-1]++
 	})
-	for more := -1; more <= 1; more++ {
-		if !testing.Short() && seen[more] == 0 {
-			t.Errorf("no world had a margin of %d: %v", more, seen)
-		}
-	}
+}
+
+// TestMargin_FallsWithEachCrash constructs each margin of five servers, which random clusters may miss.
+func TestMargin_FallsWithEachCrash(t *testing.T) {
 	five := clusterModel{servers: make([]serverModel, 5), configurations: []raft.Membership{{Voters: raft.Servers(5)}}}
-	servers := five.track()
-	if more, soon := servers.Margin(); more != 2 || soon != 2 {
-		t.Errorf("five servers have a margin of %d, soon %d, want 2", more, soon)
+	for crashed, want := range []int{2, 1, 0, -1} {
+		servers := five.track()
+		if got, soon := servers.Margin(); got != want || soon != want {
+			t.Errorf("with %d of 5 servers down, got a margin of %d, soon %d, want %d", crashed, got, soon, want)
+		}
+		five.servers[crashed].fault = record.Crashed
 	}
 }
 

@@ -97,10 +97,8 @@ func drawView(t *rapid.T, servers int) fault.View {
 }
 
 // TestNemesis_LeavesMajorityRunningByDefault checks that crashes and pauses leave a majority
-// running in any cluster state, unless Plan.Majority is set. With Plan.Majority, all servers must
-// sometimes go down.
+// running in any cluster state, unless Plan.Majority is set.
 func TestNemesis_LeavesMajorityRunningByDefault(t *testing.T) {
-	most, spared := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		plan := uniformPlan()
 		plan.Majority = rapid.Bool().Draw(t, "majority")
@@ -123,17 +121,41 @@ func TestNemesis_LeavesMajorityRunningByDefault(t *testing.T) {
 					t.Fatalf("%+v: SpareMajority = %v, want %v", f, f.SpareMajority, !f.SpareMajority)
 				case !plan.Majority && left < majorityOf(servers):
 					t.Fatalf("%v leaves %d of %d servers running, want a majority", f, left, servers)
-				case plan.Majority && targets.Len() == servers && servers > 3:
-					most++
 				}
-			}
-			if len(faults) == 0 {
-				spared++
 			}
 		})
 	})
-	if !testing.Short() && (most == 0 || spared == 0) {
-		t.Errorf("got %d faults on all servers and %d draws without a fault, want some of each", most, spared)
+}
+
+func TestNemesis_TakesDownAllServersWithMajority(t *testing.T) {
+	plan := uniformPlan()
+	plan.Majority = true
+	total := 0
+	forEachDraw(plan, 1, 1000, situation(5), func(_ vtime.Time, faults []fault.Fault) {
+		for _, f := range faults {
+			if f.Do.TakesDown() && f.Node.Servers == raft.Servers(5) {
+				total++
+			}
+		}
+	})
+	if total == 0 {
+		t.Error("got no fault that takes down all 5 servers in 1000 draws, want some")
+	}
+}
+
+func TestNemesis_SparesABareMajority(t *testing.T) {
+	plan := uniformPlan()
+	plan.Kinds = fault.Weights{record.Crash: 1, record.Pause: 1}
+	s := situation(3)
+	s.View = fault.View{Members: raft.Servers(3), Leader: 1, Down: raft.SetOf(3)}
+	spared := 0
+	forEachDraw(plan, 1, 60, s, func(_ vtime.Time, faults []fault.Fault) {
+		if len(faults) == 0 {
+			spared++
+		}
+	})
+	if spared != 60 {
+		t.Errorf("with 2 of 3 servers running, got %d draws without a fault, want all 60", spared)
 	}
 }
 
