@@ -10,6 +10,8 @@ import raft "raftkv/raft/api"
 type configuration struct {
 	raft.Membership
 	index raft.Index
+	// previous is the position in [logTree.configurations] of the configuration before this one.
+	previous uint32
 }
 
 // target returns the membership that a joint configuration leads to. For any other configuration it

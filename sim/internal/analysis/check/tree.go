@@ -131,8 +131,8 @@ func (t *logTree) isExtension(log, parent prefix, r *record.Record) bool {
 func (t *logTree) configure(log prefix, m raft.Membership) {
 	n := &t.nodes[log]
 	if n.configuration == t.nodes[n.parent].configuration {
-		n.configuration = uint32(len(t.configurations))
-		t.configurations = append(t.configurations, configuration{m, n.index})
+		t.configurations = append(t.configurations, configuration{m, n.index, n.configuration})
+		n.configuration = uint32(len(t.configurations) - 1)
 	}
 }
 
@@ -144,6 +144,10 @@ func (t *logTree) membership(log prefix) raft.Membership {
 func (t *logTree) configuration(log prefix) *configuration {
 	return &t.configurations[t.nodes[log].configuration]
 }
+
+// previous returns the configuration that c has replaced, even if its entry has been pruned. A
+// server needs it again if disk damage takes the server back to an older snapshot.
+func (t *logTree) previous(c *configuration) *configuration { return &t.configurations[c.previous] }
 
 // noteOnDisk records that the disk of server id holds log. It visits only entries that this disk
 // has not held before, so each entry is visited once per server.
