@@ -15,10 +15,6 @@ func TestLeaseSearchesDetectBugs(t *testing.T) {
 	needGo(t)
 	deeptest.Only(t, "it compiles the tests of raft/ for each bug")
 	const voter, leader = "TestLeaseHoldsInEveryState", "TestLeaseReadsInEveryState"
-	source, err := filepath.Abs(root)
-	if err != nil {
-		t.Fatal(err)
-	}
 	for name, test := range map[string]string{
 		"campaign-ends-loyalty":     voter,
 		"loyalty-not-renewed":       voter,
@@ -34,18 +30,33 @@ func TestLeaseSearchesDetectBugs(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			overlay, err := bug.Overlay(source, t.TempDir())
-			if err != nil {
-				t.Fatal(err)
-			}
-			file, err := gobuild.WriteOverlay(t.TempDir(), overlay)
-			if err != nil {
-				t.Fatal(err)
-			}
-			out, _ := exec.Command("go", "test", "-overlay", file, "-run", test, "raftkv/raft").CombinedOutput()
-			if !strings.Contains(string(out), "--- FAIL: "+test) {
-				t.Errorf("%s does not detect the bug:\n%s", test, out)
-			}
+			requireFailingTest(t, &bug, "raftkv/raft", test)
 		})
+	}
+}
+
+// requireFailingTest checks that the given test of a package fails with bug b.
+func requireFailingTest(t *testing.T, b *Bug, pkg, test string, flags ...string) {
+	t.Helper()
+	source, err := filepath.Abs(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	overlay, err := b.Overlay(source, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := gobuild.WriteOverlay(t.TempDir(), overlay)
+	if err != nil {
+		t.Fatal(err)
+	}
+	binary := filepath.Join(t.TempDir(), "test.exe")
+	if out, err := exec.Command("go", "test", "-c", "-o", binary, "-overlay", file, pkg).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	cmd := exec.Command(binary, append(flags, "-test.run=^"+test+"$")...)
+	cmd.Dir = t.TempDir() // a property saves its failure
+	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), "--- FAIL: "+test) {
+		t.Errorf("%s does not detect the bug:\n%s", test, out)
 	}
 }

@@ -26,12 +26,7 @@ var shrunkBugs = flag.Int("shrunk", 8, "the number of bugs that TestFromSweepToC
 func TestFromSweepToCase(t *testing.T) {
 	deeptest.Only(t, "it sweeps and shrinks each bug")
 	bugs, _ := loadZoo(t)
-	isElsewhere := func(c Change) bool {
-		return !strings.HasPrefix(c.File, "raft/") && !strings.HasPrefix(c.File, "kv/")
-	}
-	bugs = slices.DeleteFunc(bugs, func(b Bug) bool {
-		return b.Expects() || slices.ContainsFunc(b.Changes, isElsewhere)
-	})
+	bugs = slices.DeleteFunc(bugs, func(b Bug) bool { return b.Expects() || !b.isInCore() })
 	first, _ := strconv.ParseUint(os.Getenv("RAPID_SEED"), 10, 63)
 	for n, i := range rand.New(rand.NewPCG(first, 0)).Perm(len(bugs))[:min(*shrunkBugs, len(bugs))] {
 		t.Run(bugs[i].Name, func(t *testing.T) {
@@ -47,16 +42,40 @@ func TestFromSweepToCase(t *testing.T) {
 	}
 }
 
-// violations returns the seeds with which a sweep violates a check.
-func (p Program) violations(t *testing.T, arguments ...string) (seeds []string) {
+// isInCore reports whether b changes only raft/ and kv/.
+func (b *Bug) isInCore() bool {
+	return !slices.ContainsFunc(b.Changes, func(c Change) bool {
+		return !strings.HasPrefix(c.File, "raft/") && !strings.HasPrefix(c.File, "kv/")
+	})
+}
+
+// A runOutcome is the part of a result that is the same in a sweep and in a single run.
+type runOutcome struct {
+	Seed   string
+	Status lab.Status
+	Hash   string `json:"trace_hash"`
+}
+
+// outcomes returns the runs of a sweep.
+func (p Program) outcomes(t *testing.T, arguments ...string) (runs []runOutcome) {
 	file := filepath.Join(t.TempDir(), "runs.jsonl")
 	if _, _, err := p.sweep(t.Context(), append(arguments, "-jsonl", file)...); err != nil {
 		t.Fatal(err)
 	}
 	lines, _ := os.ReadFile(file)
 	for line := range strings.Lines(string(lines)) {
-		var run struct{ Seed, Status string }
-		if json.Unmarshal([]byte(line), &run) == nil && run.Status == string(lab.Violated) {
+		var run runOutcome
+		if json.Unmarshal([]byte(line), &run) == nil && run.Seed != "" {
+			runs = append(runs, run)
+		}
+	}
+	return runs
+}
+
+// violations returns the seeds with which a sweep violates a check.
+func (p Program) violations(t *testing.T, arguments ...string) (seeds []string) {
+	for _, run := range p.outcomes(t, arguments...) {
+		if run.Status == lab.Violated {
 			seeds = append(seeds, run.Seed)
 		}
 	}

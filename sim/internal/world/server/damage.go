@@ -48,9 +48,10 @@ func (s *Server) ForceNewCluster(term raft.Term, command string, founders raft.M
 		s.writeInitialSnapshot(founders)
 	}
 	term = max(term, recovered.Snapshot.Term+1, s.config.caller.InitialSnapshot.Term+1)
+	hard := recovered.HardState // keeps any field that a user has added
+	hard.CurrentTerm, hard.VotedFor, hard.Lacks = term, raft.None, raft.Loss{}
 	out := raft.Output{
-		SaveHardState: true, HardState: raft.HardState{CurrentTerm: term},
-		SaveFrom: s.disk.Persistence().Index + 1,
+		SaveHardState: true, HardState: hard, SaveFrom: s.disk.Persistence().Index + 1,
 	}
 	if command != "" {
 		out.Entries = append(out.Entries, raft.Entry{

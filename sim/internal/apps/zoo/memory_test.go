@@ -1,0 +1,158 @@
+package zoo
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/testutil/deeptest"
+)
+
+// insertAfter returns the change that adds code after the given line of a file.
+func insertAfter(file, line, code string) Change {
+	return Change{file, line + "\n", line + "\n" + code + "\n"}
+}
+
+func nodeField(field string) Change { return insertAfter("raft/raft.go", "type Node struct {", field) }
+
+// correctEdits add state that is right in a new process, but that not every one of Init, Restart,
+// and Reset clears.
+var correctEdits = []Bug{
+	{Name: "last applied", Changes: []Change{
+		nodeField("lastApplied Index"),
+		insertAfter("raft/raft.go", "n.start(Durable{}, (*output)(out))", "n.lastApplied = 0"),
+		insertAfter("raft/raft.go", "n.reportTerm(out)\n\t}", `
+			if out.ApplyThrough <= n.lastApplied {
+				out.ApplyThrough = 0
+			}
+			n.lastApplied = max(n.lastApplied, out.ApplyThrough)`),
+	}},
+	{Name: "election counter", Changes: []Change{
+		nodeField("elections int"),
+		insertAfter("raft/election.go", "n.requestVotes(RequestVote, n.CurrentTerm, out)", `
+			if n.elections++; n.elections%8 == 0 {
+				n.requestVotes(RequestVote, n.Term(), out)
+			}`),
+	}},
+	{Name: "last index of the store", Changes: []Change{
+		insertAfter("kv/store.go", "type Store struct {", "last uint64"),
+		{"kv/store.go", "sessions: s.sessions}", "sessions: s.sessions, last: s.last}"},
+		insertAfter("kv/store.go", "Apply(index uint64, encoded string) Result {", `
+			if index < s.last {
+				panic("the index decreases")
+			}
+			s.last = index`),
+	}},
+}
+
+// checkReplay checks that a run of a sweep of stress has the same outcome in a new process.
+func (p Program) checkReplay(t *testing.T, want runOutcome) {
+	t.Helper()
+	var got runOutcome
+	output, _ := p.command(t.Context(), "replay", "stress@"+want.Seed, "-json").Output()
+	if err := json.Unmarshal(output, &got); err != nil || got != want || got.Hash == "" {
+		t.Errorf("got %+v and error %v in a new process, want %+v as in the sweep", got, err, want)
+	}
+}
+
+func TestCorrectEdit_PassesWithTheHashesOfSingleRuns(t *testing.T) {
+	for _, edit := range correctEdits {
+		t.Run(edit.Name, func(t *testing.T) {
+			t.Parallel()
+			p := built(t, &edit)
+			runs := p.outcomes(t, "stress", "-seeds", "1-100")
+			if len(runs) != 100 {
+				t.Fatalf("got %d runs, want 100", len(runs))
+			}
+			for _, run := range runs {
+				if run.Status != lab.Pass {
+					t.Errorf("seed %s has the status %s, want pass", run.Seed, run.Status)
+				}
+				p.checkReplay(t, run)
+			}
+		})
+	}
+}
+
+func TestFailureOfStress_ReplaysInANewProcess(t *testing.T) {
+	deeptest.Only(t, "it sweeps each bug")
+	bugs, power := loadZoo(t)
+	for _, b := range bugs {
+		if !b.isInCore() {
+			continue
+		}
+		t.Run(b.Name, func(t *testing.T) {
+			t.Parallel()
+			p := built(t, &b)
+			for _, run := range p.outcomes(t, "stress", "-seeds", "1-150", "-max-failures", "1") {
+				if run.Status != lab.Pass {
+					p.checkReplay(t, run)
+					return
+				}
+			}
+			if power.progress(b.Name, Stress).First == 1 {
+				t.Fatalf("150 seeds pass, but %s says that the first one fails", powerFile)
+			}
+			t.Skip("stress does not find the bug within 150 seeds")
+		})
+	}
+}
+
+func TestCrash_LosesStateThatIsNotOnDisk(t *testing.T) {
+	deeptest.Only(t, "it compiles the tests of raft/; TestCases runs the bug's scenario")
+	bugs, _ := loadZoo(t)
+	b := findBug(bugs, "flag-not-on-disk")
+	p := built(t, b)
+	for _, command := range []string{
+		"sweep stress -max-failures 1 -keep 0 -q", "explore -terms 1 -commands 0 -crashes 1",
+	} {
+		cmd := p.command(t.Context(), strings.Fields(command)...)
+		output, err := cmd.Output()
+		if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(output), "vote_once") {
+			t.Errorf("sim %s: got %v, want a violation of vote_once:\n%s", command, err, output)
+		}
+	}
+	requireFailingTest(t, b, "raftkv/raft", "TestProperties", "-rapid.seed=1", "-rapid.checks=30")
+}
+
+// TestCrash_KeepsSettings has a node that panics if it restarts or steps without its setting.
+func TestCrash_KeepsSettings(t *testing.T) {
+	const require = `if !n.isSet { panic("no setting") }`
+	p := built(t, &Bug{Name: "setting", Changes: []Change{
+		insertAfter("raft/raft.go", "type volatile struct {", "isSet bool"),
+		insertAfter("raft/accessors.go", "package raft",
+			"func (n *Node) Set(_, _ string) bool { n.isSet = true; return true }"),
+		insertAfter("raft/raft.go", "Restart(durable Durable, out *Output) {", require),
+		insertAfter("raft/raft.go", "Step(in *Input, result *Output) {", require),
+	}})
+	const set = " -set guest.settings.x=1"
+	for command, want := range map[string]int{
+		"power-loss@1 -q":       1,
+		"power-loss@1 -q" + set: 0,
+		"explore default@1 -event 1 -set num_nodes=2 -timeouts 1 -crashes 2" + set: 0,
+	} {
+		cmd := p.command(t.Context(), strings.Fields(command)...)
+		if output, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want {
+			t.Errorf("sim %s: got %v, want exit code %d:\n%s", command, err, want, output)
+		}
+	}
+}
+
+func TestExampleProperty_DetectsARestoreThatLosesKeys(t *testing.T) {
+	deeptest.Only(t, "it compiles the tests of sim/trial")
+	b := Bug{Name: "loses keys", Changes: []Change{{"kv/snapshot.go", "s.put(key, value)", "_ = value"}}}
+	requireFailingTest(t, &b, "raftkv/sim/trial", "TestMyCluster", "-rapid.seed=1", "-rapid.shrinktime=0")
+}
+
+func TestStoreDifference_IncludesTheBaseOfSessions(t *testing.T) {
+	deeptest.Only(t, "it builds the simulator")
+	p := built(t, &Bug{Name: "omits base", Changes: []Change{{"kv/snapshot.go",
+		"[]byte {\n\tif s.sessions.base == 0 {", "[]byte {\n\tif true {"}}})
+	file := filepath.Join(p.root, "testdata", "replay", "forced.toml")
+	output, _ := p.command(t.Context(), file, "-seed", "1", "-q").Output()
+	if !strings.Contains(strings.Join(strings.Fields(string(output)), " "), "base of session IDs") {
+		t.Errorf("the verdict does not name the base of session IDs:\n%s", output)
+	}
+}
