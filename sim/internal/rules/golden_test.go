@@ -10,7 +10,7 @@ import (
 )
 
 // TestEveryTestBinaryDefinesGoldenFlags checks that every test binary has the flags without which
-// go test ./... -update -rebaseline fails.
+// go test ./sim/... -update -rebaseline fails.
 func TestEveryTestBinaryDefinesGoldenFlags(t *testing.T) {
 	for _, r := range repository(t).sorted() {
 		if r.path == packagePath("testutil/golden") || !slices.ContainsFunc(r.files, (*file).isTest) {

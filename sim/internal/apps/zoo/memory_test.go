@@ -47,13 +47,13 @@ var correctEdits = []Bug{
 	}},
 }
 
-// checkReplay checks that a run of a sweep of stress has the same outcome in a new process.
-func (p Program) checkReplay(t *testing.T, want runOutcome) {
+// checkReplay checks that a run of a sweep has the same outcome in a new process.
+func (p Program) checkReplay(t *testing.T, run string, want runOutcome) {
 	t.Helper()
 	var got runOutcome
-	output, _ := p.command(t.Context(), "replay", "stress@"+want.Seed, "-json").Output()
+	output, _ := p.command(t.Context(), "replay", run, "-json").Output()
 	if err := json.Unmarshal(output, &got); err != nil || got != want || got.Hash == "" {
-		t.Errorf("got %+v and error %v in a new process, want %+v as in the sweep", got, err, want)
+		t.Errorf("replay %s: got %+v and error %v, want %+v as in the sweep", run, got, err, want)
 	}
 }
 
@@ -70,7 +70,7 @@ func TestCorrectEdit_PassesWithTheHashesOfSingleRuns(t *testing.T) {
 				if run.Status != lab.Pass {
 					t.Errorf("seed %s has the status %s, want pass", run.Seed, run.Status)
 				}
-				p.checkReplay(t, run)
+				p.checkReplay(t, "stress@"+run.Seed, run)
 			}
 		})
 	}
@@ -86,12 +86,14 @@ func TestFailureOfStress_ReplaysInANewProcess(t *testing.T) {
 		t.Run(b.Name, func(t *testing.T) {
 			t.Parallel()
 			p := built(t, &b)
-			for _, run := range p.outcomes(t, "stress", "-seeds", "1-150", "-max-failures", "1") {
+			for _, run := range p.outcomes(t, "stress", "-seeds", "1-150", "-max-failures", "1", "-keep", "1") {
 				if run.Status != lab.Pass {
-					p.checkReplay(t, run)
+					p.checkReplay(t, "stress@"+run.Seed, run)
+					p.checkReplay(t, "results/latest", run)
 					return
 				}
 			}
+			// A rarer bug may need more seeds than it did in the last full search.
 			if power.progress(b.Name, Stress).First == 1 {
 				t.Fatalf("150 seeds pass, but %s says that the first one fails", powerFile)
 			}
