@@ -160,6 +160,24 @@ func TestAnyRecordsMakeAStory(t *testing.T) {
 	})
 }
 
+func TestEntriesSentToNoServer_GetNoLine(t *testing.T) {
+	printer := timeline.New(silent{t}, timeline.Options{Servers: 3})
+	printer.Observe(&record.Record{Event: 1, Kind: record.Sent, Server: 1, Message: raft.AppendEntries, Count: 1})
+	if err := printer.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// silent is a writer that ends the test at the first line about an entry, even in an endless loop.
+type silent struct{ t *testing.T }
+
+func (s silent) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), "entry 1") {
+		s.t.Fatalf("got %.200q, want no line about entry 1", p)
+	}
+	return len(p), nil
+}
+
 // discard is a writer that checks each line and then drops it.
 type discard struct{ t *rapid.T }
 
