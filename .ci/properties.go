@@ -208,7 +208,7 @@ func (p *property) run() error {
 	// Consecutive seeds would share cases, because rapid adds small numbers to its seed.
 	next := rand.NewPCG(*seed, uint64(p.runs)).Uint64()
 	env := []string{"RAFTKV_FULL=1", "RAFTKV_DEEP=" + p.deep, fmt.Sprint("RAPID_SEED=", next)}
-	cmd := exec.Command(p.binary, "-test.run=^"+p.name+"$", "-test.v", "-test.timeout=30m",
+	cmd := exec.Command(p.binary, "-test.run=^"+p.name+"$", "-test.v", "-test.timeout=10m",
 		"-rapid.nofailfile")
 	cmd.Dir = p.Dir
 	cmd.Env = append(cmd.Environ(), env...)
