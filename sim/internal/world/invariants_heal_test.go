@@ -12,6 +12,7 @@ type healedModel struct {
 	record.Record
 	down, paused raft.ServerSet // the servers that are currently down or paused
 	retired      uint64         // the last event in which a server was permanently shut down
+	gone         raft.ServerSet // the servers that were permanently shut down in the second phase
 	failing      raft.ServerSet // the servers that stopped on a disk error or have an unusable disk
 	// changed reports whether the membership may have changed. If so, the healed servers need not
 	// be a majority of the initial members.
@@ -71,7 +72,7 @@ func (w *simChecker) observeHealed(r *record.Record) {
 			w.fail(r, "request or fault began in the second phase")
 		}
 	case record.Retired:
-		h.retired = r.Event
+		h.retired, h.gone = r.Event, h.gone.With(r.Server)
 	case record.FaultEnded:
 		if r.Event != h.Event && r.Event != h.retired && !r.Verb.ChangesMembership() {
 			w.fail(r, "fault expired in the second phase")
@@ -85,7 +86,7 @@ func (w *simChecker) observeHealed(r *record.Record) {
 			w.fail(r, "a healed link loses a message")
 		}
 	case record.Missed:
-		if h.Servers.Has(r.Server) && !h.failing.Has(r.Server) {
+		if (h.Servers &^ h.failing &^ h.gone).Has(r.Server) {
 			w.fail(r, "request to or response from a healed server was lost")
 		}
 	case record.Delivered:
