@@ -112,7 +112,7 @@ var jump = toml.ValueKind[vtime.Duration]{
 
 // serverFields are the keys of a [[server]] table, which overrides settings for one server.
 var serverFields = []toml.Field[world.Own]{
-	toml.Required(toml.Key("name", "", "the server to configure", serverName(),
+	toml.Required(toml.Key("name", "", "the server to configure", configuredServer(),
 		func(o *world.Own) *raft.ServerID { return &o.Server })).
 		WithAliases("node", "server", "id"),
 	toml.Key("election_timeout", "", "overrides raft.election_timeout", override(minMax(timer)),
@@ -141,6 +141,20 @@ var serverFields = []toml.Field[world.Own]{
 		func(o *world.Own) *bool { return &o.Learns }).
 		WithAliases("voter", "non_voter", "read_only", "observer").
 		WriteIf(func(o *world.Own) bool { return o.Learns }),
+}
+
+// configuredServer returns the parser of a [[server]] table's name. A saved run may name a server
+// that its nemesis could have added, because that server's timeout limits the leases.
+func configuredServer() toml.ValueKind[raft.ServerID] {
+	k := serverName()
+	strict, lenient := k.Read, anyServer(k).Read
+	k.Read = func(r *toml.Reader, n *toml.Node) (raft.ServerID, bool) {
+		if isSavedValue(r, n) {
+			return lenient(r, n)
+		}
+		return strict(r, n)
+	}
+	return k
 }
 
 // checkServer validates a [[server]] table. It rejects a duplicate table, an invalid learner, and
