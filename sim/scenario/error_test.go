@@ -159,6 +159,9 @@ func TestSuggestions(t *testing.T) {
 		{"network.packet_loss = 0.1", "f:1:9", `"loss"`},
 		{"heartbeat = '1ms'", "f:1:1", `"raft.heartbeat"`},
 		{"[raft]\nnum_nodes = 3", "f:2:1", `"num_nodes"`},
+		{"[[fault]]\nnode = 'leader'\nat = '1s'\ndo = 'partition'", "f:2:1", `"isolate"`},
+		{"[[fault]]\nuntil = '2s'\nat = '1s'\ndo = 'crash'\nnode = 'n1'", "f:2:1", `"for"`},
+		{"[[workload.script]]\nnode = 'n3'\nat = '1s'\nclient = 'c1'\nget = 'a'", "f:2:1", `"via"`},
 	} {
 		_, err := Parse("f", []byte(test.data))
 		checkMistake(t, test.data, err, test.at, test.want)

@@ -99,7 +99,7 @@ var faultFields = []toml.Field[fault.Fault]{
 			"or heal) ends it. A membership change lasts until it completes",
 		toml.Optional(positive), func(f *fault.Fault) *vtime.Duration { return &f.For }),
 		positive, delay, func(f *fault.Fault) *random.Distribution { return &f.ForWithin }).
-		WithAliases("duration", "lasts"),
+		WithAliases("duration", "lasts", "until"),
 	toml.Key("as", "",
 		`a name for the fault, which "after" can refer to`, toml.Optional(toml.Label),
 		func(f *fault.Fault) *string { return &f.Name }).
@@ -245,6 +245,10 @@ func reportMissing(r *toml.Reader, n *toml.Node, name string) {
 func suggestKey(n *toml.Node, v faultverb.Row) string {
 	if len(v.Targets) == 0 || len(n.ChildrenNamed(v.Targets...)) > 0 {
 		return "remove it"
+	}
+	if record.Verb(v.Number) == record.Partition && len(n.ChildrenNamed("node", "nodes")) > 0 {
+		return `to cut servers off from all others, use do = "isolate"; otherwise use, for ` +
+			"example, groups = " + exampleOf("groups")
 	}
 	return "use, for example, " + v.Targets[0] + " = " + exampleOf(v.Targets[0])
 }

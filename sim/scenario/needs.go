@@ -22,6 +22,9 @@ type need struct {
 	isUnmet func(c *world.Config, n *toml.Node) bool
 }
 
+// regionPeer is what the region of a client needs. Without it, the region still labels figures.
+const regionPeer = "a server or link in the same region"
+
 // needs lists the keys that are accepted without the settings that they need.
 var needs = []need{
 	{"raft.follower_reads", `raft.reads = "read_index" or "lease"`, lacksConfirmedReads},
@@ -30,8 +33,8 @@ var needs = []need{
 	{"storage.group_commit", "storage.fsync_blocks", lacksBlockingSync},
 	{"store.sessions_max", "workload.retry and workload.sessions", lacksSessions},
 	{"groups.value_size", "network.bandwidth or server_bandwidth", lacksBandwidth},
-	{"regions.*", "a server or link in the same region", lacksRegion},
-	{"workload.pool.*.region", "a server or link in the same region", lacksRegion},
+	{"regions.*", regionPeer, lacksRegion},
+	{"workload.pool.*.region", regionPeer, lacksRegion},
 	{"expect.max_cost.*", "client requests", lacksRequestsToMeasure},
 	{"expect.max_unavailable", "client requests", lacksRequests},
 	{"expect.max_stale", `raft.reads = "stale"`, lacksStaleReads},
@@ -50,11 +53,19 @@ func warnOfUnmetNeeds(r *toml.Reader, root *toml.Node, s *Scenario) {
 		}
 		for _, n := range nodesAt(root, strings.Split(need.key, ".")) {
 			if isChosen(r, root, n) && need.isUnmet(c, n) {
-				r.Warnf(n.At, "%s has no effect without %s", toml.Describe(n), need.what)
+				r.Warnf(n.At, "%s %s without %s", toml.Describe(n), need.consequence(), need.what)
 				break
 			}
 		}
 	}
+}
+
+// consequence describes what the key does if the need is unmet.
+func (n *need) consequence() string {
+	if n.what == regionPeer {
+		return "only labels its clients, which have the default latency"
+	}
+	return "has no effect"
 }
 
 // nodesAt returns the descendants of n that match a path; see [need].

@@ -112,3 +112,16 @@ func TestDelay_ZeroIsNotTakenForOff(t *testing.T) {
 		golden.Printf(t, "%v", err)
 	}
 }
+
+func TestRetransmit_WarnsOfLossesOfClients(t *testing.T) {
+	const text = "network = {loss = 0.1, retransmit = '200ms'}"
+	for override, want := range map[string]int{
+		"num_clients=1": 1, "network.loss={min=0,max=0.1}": 1,
+		"num_clients=0": 0, "network.loss=0": 0, "network.retransmit=off": 0,
+	} {
+		if got := warningsOfText(t, text, override); len(got) != want {
+			t.Errorf("%s: got the warnings %v, want %d", override, got, want)
+		}
+	}
+	golden.Printf(t, "%v", warningsOfText(t, text))
+}

@@ -41,7 +41,7 @@ var scriptFields = slices.Concat([]toml.Field[client.Scripted]{
 		func(s *client.Scripted) *uint32 { return &s.Client })),
 }, operationFields(), []toml.Field[client.Scripted]{
 	toml.Key("via", "", "the server to try first", toml.Optional(serverName()),
-		func(s *client.Scripted) *raft.ServerID { return &s.Via }),
+		func(s *client.Scripted) *raft.ServerID { return &s.Via }).WithAliases("node", "server"),
 }, expectationFields())
 
 // operationFields returns the keys of the operations. The key value follows those that need it.

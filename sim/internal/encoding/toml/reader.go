@@ -206,8 +206,10 @@ func (r *Reader) RejectUnknownKeys(n *Node, members []Member) {
 			continue
 		}
 		hints = append(hints, hint)
-		r.Errorf(c.At, "unknown key %q%s; valid keys: %s",
-			Truncate(c.Key), hint, strings.Join(namesOf(members), ", "))
+		if hint == "" {
+			hint = "; valid keys: " + strings.Join(namesOf(members), ", ")
+		}
+		r.Errorf(c.At, "unknown key %q%s", Truncate(c.Key), hint)
 	}
 }
 
