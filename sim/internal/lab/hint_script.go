@@ -26,7 +26,8 @@ func (l *Lab) lateScriptHint(s *scenario.Scenario, _ *Result) *Hint {
 		return nil
 	}
 	return &Hint{Says: "The script was not sent on time: " + joinFirstFew(late) +
-		". A request's timeout and give_up start only when it is sent."}
+		". A request's timeout starts only when it is sent, and give_up when it or the request " +
+		"for its session is sent."}
 }
 
 // isRoutine reports whether a request has waited only for startup, for a session, or for an earlier

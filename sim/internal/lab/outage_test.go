@@ -108,7 +108,7 @@ func TestStalledStateMachineIsNotLostQuorum(t *testing.T) {
 	}
 }
 
-// TestIdleTimeIsNotUnavailability checks that a pause after a failed request counts as
+// TestIdleTimeIsNotUnavailability checks that a pause after one failed request counts as
 // unavailability only if the cluster has no leader during all of it.
 func TestIdleTimeIsNotUnavailability(t *testing.T) {
 	const text = `
@@ -128,6 +128,51 @@ fault = [{at = "1005ms", do = "crash", %s}]`
 				t.Errorf("%s, seed %d: unavailable for %v (net %v), want %v to %v",
 					crash, seed, r.Unavailable, r.Numbers.Downtime, want[0], want[1])
 			}
+		}
+	}
+}
+
+func TestUnavailability_CountsPausesBetweenTimeouts(t *testing.T) {
+	const oneStall = `fault=[{at="900ms", do="stall_store", node="leader", for="20300ms"}]`
+	for _, c := range []struct {
+		name     string
+		set      []string
+		seconds  float64
+		timeouts int
+		status   Status
+	}{
+		{"defrag.toml", nil, 29, 40, Unmet},
+		{"two-blips.toml", nil, 0.22, 0, Pass},
+		{"two-blips.toml", []string{oneStall}, 20.1, 2, Unmet},
+	} {
+		r := runFigure(t, c.name, c.set...)
+		expectNear(t, "the unavailability of "+c.name, inSeconds(r.Unavailable), c.seconds, 0.05)
+		if r.timeouts != c.timeouts || r.Status != c.status {
+			t.Errorf("%s %q: got %v with %d timeouts, want %v with %d", c.name, c.set, r.Status, r.timeouts,
+				c.status, c.timeouts)
+		}
+		golden.Printf(t, "%s: %q", c.name, r.Unmet)
+	}
+}
+
+func TestUnavailability_ExcludesOnlyAStartupBeforeTheFirstFault(t *testing.T) {
+	const slow = `{at="0s", do="slow_disk", node="n3", by="1ms"`
+	const crash = `{at="3s", do="crash", node="n3"}`
+	for faults, counts := range map[string]bool{
+		crash:                                 false,
+		slow + "}, " + crash:                  false,
+		"":                                    true,
+		slow + "}":                            true,
+		slow + `, for="3s"}`:                  true,
+		`{at="200ms", do="crash", node="n3"}`: true, // between the election and the first response
+		`{at="3s", do="crash", node="candidate"}`: true, // it finds no target
+	} {
+		want := 121 * ms // two round trips and a sync
+		if counts {
+			want = 274 * ms
+		}
+		if r := runFigure(t, "follower.toml", "fault=["+faults+"]"); r.Unavailable != want {
+			t.Errorf("%s: unavailable for %v, want %v", faults, r.Unavailable, want)
 		}
 	}
 }

@@ -240,3 +240,22 @@ func checkLoad(t *rapid.T, l *Lab, load world.Load, sent []record.Record) {
 		keys = append(keys, r.Key)
 	}
 }
+
+func TestOnlyPoolHasTheFiguresOfItsRun(t *testing.T) {
+	for _, set := range [][]string{
+		nil,
+		{"workload.retry=50ms"},
+		{"workload.pool[0].start=3s"},
+		{"workload.pool=[{name='web',num_clients=3,think_time='50ms',stop='4s'}]"},
+		{"workload.script=[{at='100ms',client='c1',get='a'}]", "workload.pool[0].start=3s"},
+		{"fault=[{at='3s',do='crash',nodes=['n1','n2']}]", "duration=5s"},
+	} {
+		r := runFigure(t, "pool-rate.toml", set...)
+		n, p := &r.Numbers, &r.pools[0]
+		if p.Load.Window(MeasuredUntil(r)) != n.Window || p.Load.Served != n.Served || p.Latency != n.Latency ||
+			p.Load.Sent+p.Load.Unsent != n.Due {
+			t.Errorf("%q: the pool has %+v, but the run has %+v", set, p, n)
+		}
+	}
+	expectNear(t, "throughput", throughputOf(runFigure(t, "pool-rate.toml")), 50, 0.01)
+}

@@ -83,6 +83,7 @@ func TestLeaderWait_RemarkOnlyIfAChosenKeyDidNotApply(t *testing.T) {
 		{"endless wait", open, []string{"expect={}", forever, "settle=off", "checks.finished=false"}, Pass,
 			[]string{"leader wait", "no leader"}},
 		{"wait from startup", open, []string{"fault[0].at=1ms"}, Pass, wait},
+		{"timeout with retry", open, []string{"workload.retry=1s"}, Pass, wait},
 		{"backoff", backoff, nil, Pass, wait},
 		{"give_up", backoff, []string{"workload.retry_max=off", "workload.give_up=5s"}, Pass, wait},
 
@@ -91,7 +92,6 @@ func TestLeaderWait_RemarkOnlyIfAChosenKeyDidNotApply(t *testing.T) {
 		{"explicit route", counted, []string{"workload.route=leader"}, Pass, nil},
 		{"closed loop with only a timeout", counted, []string{"expect={}"}, Pass, nil},
 		{"saved run", saved, nil, Pass, nil},
-		{"timeout with retry", open, []string{"workload.retry=1s"}, Pass, nil},
 		{"long timeout", open, []string{"workload.timeout=9s"}, Pass, nil},
 		{"long give_up", backoff, []string{"workload.retry_max=off", "workload.give_up=7m"}, Pass, nil},
 		{"slow startup", open, []string{"fault=[]", "raft={first_leader='none',election_timeout='2s..3s'}"}, Pass, nil},
@@ -125,6 +125,13 @@ func TestOmitted_RemarkOnlyIfALimitIsMetByOmission(t *testing.T) {
 		{"duration ends the load", outage, []string{"fault=[]", "workload={requests_per_client=1000}"}, Pass, nil},
 		{"background", outage, []string{pool, "fault=[{at='2s',do='isolate',node='c4'}]"}, Pass, nil},
 	})
+}
+
+func TestOmitted_IgnoresRequestsThatTheDurationCutOff(t *testing.T) {
+	r := runFigure(t, "false-omitted.toml")
+	if r.Status != Pass || r.Ops.Unknown == 0 || r.Ops.Pending < 1000 || r.hasCaveat("omitted") {
+		t.Errorf("got %v with %+v and %v, want a pass without the remark", r.Status, r.Ops, r.Caveats)
+	}
 }
 
 func TestIdleFaults_NoRemarkOnAShrunkCase(t *testing.T) {

@@ -15,11 +15,14 @@ type clientModel struct {
 	requests []*requestModel // indexed by request number minus 1
 	sessions map[raft.Index]*sessionModel
 	open     int // the number of open requests
+
+	unopened *requestModel // the request for a session that the client has just given up on
 }
 
 // requestModel tracks one request, including deliveries after it has returned.
 type requestModel struct {
 	invoked  record.Record
+	since    vtime.Time // the start of its deadline
 	lastSent vtime.Time // the time of the last attempt
 	attempts int
 	arrived  int // the number of copies that have reached a server
@@ -33,6 +36,7 @@ type requestModel struct {
 type sessionModel struct {
 	sequence uint64
 	open     bool
+	awaited  *requestModel // the request that opened the session in time, until the first use
 }
 
 func (w *simChecker) observeClient(r *record.Record) {
@@ -78,6 +82,9 @@ func (w *simChecker) observeClient(r *record.Record) {
 		}
 	case record.Answered:
 		w.observeAnswered(q, r)
+		if q.invoked.Action == record.OpenSession && w.config.Client.GiveUp > 0 && c.sessions[r.Index] == nil {
+			c.sessions[r.Index] = &sessionModel{} // it may arrive after the deadline
+		}
 	case record.Returned:
 		w.observeReturned(c, q, r)
 	}
@@ -99,8 +106,12 @@ func (w *simChecker) observeInvoked(c *clientModel, r *record.Record) {
 	if c.open++; c.open > lanes || int(r.Operation) != len(c.requests)+1 {
 		w.fail(r, "client invoked a request out of order or without a free lane")
 	}
-	c.requests = append(c.requests, &requestModel{invoked: *r, lastSent: r.At, attempts: 1})
+	q := &requestModel{invoked: *r, since: r.At, lastSent: r.At, attempts: 1}
+	c.requests = append(c.requests, q)
 	needs := w.config.Client.Retry > 0 && r.Action != record.OpenSession
+	if c.unopened != nil { // the request that needed the session fails without an attempt
+		q.since, q.attempts, c.unopened, needs = c.unopened.since, 0, nil, r.Index != 0
+	}
 	if needs != (r.Index != 0) {
 		w.fail(r, "request lacks a required session or has an unneeded one")
 	}
@@ -112,6 +123,9 @@ func (w *simChecker) observeInvoked(c *clientModel, r *record.Record) {
 		w.fail(r, "session is unknown or busy, or reuses a sequence number")
 	}
 	s.open, s.sequence = true, r.Number
+	if s.awaited != nil {
+		q.since, s.awaited = s.awaited.since, nil
+	}
 }
 
 func (w *simChecker) observeAnswered(q *requestModel, r *record.Record) {
@@ -133,8 +147,10 @@ func (w *simChecker) observeReturned(c *clientModel, q *requestModel, r *record.
 	if q.invoked.Index != 0 {
 		c.sessions[q.invoked.Index].open = false
 	}
-	if q.invoked.Action == record.OpenSession {
-		c.sessions[r.Index] = &sessionModel{}
+	if opens := q.invoked.Action == record.OpenSession; opens && r.Outcome == record.OK {
+		c.sessions[r.Index] = &sessionModel{awaited: q}
+	} else if opens {
+		c.unopened = q
 	}
 	answered := slices.ContainsFunc(q.answered, func(a record.Record) bool {
 		return a.Outcome == r.Outcome && a.Value == r.Value && a.Index == r.Index &&
@@ -168,11 +184,11 @@ func (w *simChecker) observeTimeouts(q *requestModel, r *record.Record) {
 		return
 	}
 	gaveUp := r.Index == 0 && (r.Outcome == record.Unknown || r.Outcome == record.Rejected)
-	opens := q.invoked.Action == record.OpenSession
-	if gaveUp && (opens || client.GiveUp == 0 || waited != client.GiveUp) {
+	deadline := max(q.since.Add(client.GiveUp), q.invoked.At) // it may pass during a wait for a leader
+	if gaveUp && (client.GiveUp == 0 || r.At != deadline) {
 		w.fail(r, "client gave up at a time other than GiveUp")
 	}
-	if client.GiveUp > 0 && !opens && waited > client.GiveUp {
+	if client.GiveUp > 0 && r.At > deadline {
 		w.fail(r, "client waited longer than GiveUp")
 	}
 	if r.Outcome == record.Rejected && len(q.proposed) > 0 {

@@ -1,0 +1,37 @@
+package client
+
+import (
+	"cmp"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
+)
+
+// TimeLeft returns the time after which the client gives up on the request that l has just begun.
+// The time that it takes to open a session counts toward the deadline of the request that needs it.
+func TimeLeft(l *Lane, patience vtime.Duration) vtime.Duration {
+	now := l.request.Operation.InvokedAt
+	deadline := cmp.Or(l.deadline, now.Add(patience))
+	l.deadline = 0
+	if l.request.OpensSession() {
+		l.deadline = deadline
+	}
+	return max(0, deadline.Sub(now))
+}
+
+// WantsSession reports whether l would still use the session of a request that it has given up on.
+// If late sessions were discarded, a client whose deadline is too short for a write could not read.
+func WantsSession(l *Lane, request uint32) bool {
+	return l.abandoned != 0 && request >= l.abandoned
+}
+
+// UseSession makes l send its next requests in a new session.
+func UseSession(l *Lane, session raft.Index) {
+	l.session, l.sequence, l.abandoned = session, l.config.SequenceBase, 0
+}
+
+// HeldBySession reports whether l has asked for a session for a request that has not begun since.
+// If so, it returns the time at which that request was due.
+func HeldBySession(l *Lane) (due vtime.Time, ok bool) {
+	return l.wait.Due, l.isAssigned && l.request.OpensSession()
+}
