@@ -147,3 +147,33 @@ func TestPublishedCapacity(t *testing.T) {
 		}
 	}
 }
+
+func TestFailingRequestsDoesNotImproveAvailability(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		vary []string
+		want string
+	}{
+		{"busy-timeouts", []string{"workload.timeout=20ms,500ms"}, "500ms"},
+		{"busy-timeouts", []string{"workload.timeout=20ms,500ms", "num_nodes=3,5"}, "500ms"},
+		{"client-timeouts", []string{"workload.timeout=20ms,500ms,2s"}, "500ms"},
+		{"client-timeouts", []string{"workload.timeout=500ms,2s"}, "500ms"},
+		{"busy-timeouts", []string{"workload.timeout=100ms,2s"}, "100ms"},
+	} {
+		r := studyOf(t, figureCases+c.name+".toml", DefaultMetric, "1-10", c.vary...)
+		if r.choice < 0 || r.Cells[r.choice].Values[0] != c.want {
+			t.Errorf("%+v: %s", c, r.Summary())
+		}
+	}
+}
+
+func TestStudyComparesFaultsInsteadOfColdStarts(t *testing.T) {
+	r := studyOf(t, figureCases+"follower.toml", DefaultMetric, "1-10", "raft.pre_vote=true,false")
+	if r.mean(0) != r.mean(1) {
+		t.Errorf("PreVote changes the effect of a follower's crash: %s", r.Summary())
+	}
+	r = studyOf(t, figureCases+"graceful.toml", DefaultMetric, "1-10", "raft.graceful_shutdown=false,true")
+	if r.Status() != Answered || 4*r.mean(1) > r.mean(0) {
+		t.Errorf("a transfer is not four times as fast as an election: %s", r.Summary())
+	}
+}
