@@ -198,6 +198,36 @@ func TestManifests(t *testing.T) {
 	})
 }
 
+// TestTalos_PatchOverridesEachControlPlane checks each set of files in every rotation.
+func TestTalos_PatchOverridesEachControlPlane(t *testing.T) {
+	const machine = "machine: {type: controlplane}\n"
+	patch := func(flag string) string { return "cluster: {etcd: {extraArgs: {" + flag + "}}}\n" }
+	timeout, heartbeat := patch("election-timeout: 5000"), patch("heartbeat-interval: 50")
+	for _, test := range []struct {
+		want  string
+		files []string
+	}{
+		{"etcd 3? 4.9s..9.9s", []string{timeout}},
+		{"etcd 3? 4.9s..9.9s", []string{machine, timeout}},
+		{"etcd 4? 4.9s..9.9s", []string{machine, machine, machine, machine, timeout}},
+		{"etcd 3? 4.9s..9.9s +1", []string{machine + patch("election-timeout: 2000"), timeout}},
+		{"etcd 3? 4.95s..9.95s", []string{machine + heartbeat, timeout}},
+		{"etcd 3? 4.95s..9.95s", []string{machine, heartbeat, timeout}},
+		{"etcd 3? 4.95s..9.95s", []string{heartbeat, timeout}},
+	} {
+		for first := range test.files {
+			text := ""
+			for i, file := range slices.Concat(test.files[first:], test.files[:first]) {
+				text += fmt.Sprintf("-- %d.yaml --\n%s", i, file)
+			}
+			checkCases(t, []importCase{{test.want, text}})
+			if got := mustRead(t, "", text).raftSetting("join_as").Value; got != `"learner"` {
+				t.Errorf("got join_as = %s, want a learner from\n%s", got, text)
+			}
+		}
+	}
+}
+
 // TestScripts checks which commands of a shell script start a server, and with what settings.
 func TestScripts(t *testing.T) {
 	const (

@@ -157,11 +157,21 @@ func (c *conversion) attach(all []instance, files []*source.Source) (unclaimed [
 }
 
 // instances groups the sources. Each process gets the files that it refers to. Other files are
-// shared by all instances, unless they describe different servers.
+// shared by all instances, unless they describe different servers. Talos patches come last in each
+// instance, so that they override its settings.
 func (c *conversion) instances() []instance {
 	all := c.processes()
-	isProcess := func(s *source.Source) bool { return s.IsProcess }
-	unclaimed := c.attach(all, slices.DeleteFunc(slices.Clone(c.sources), isProcess))
+	var files, patches []*source.Source
+	for _, s := range c.sources {
+		switch {
+		case s.IsProcess:
+		case s.IsTalos:
+			patches = append(patches, s)
+		default:
+			files = append(files, s)
+		}
+	}
+	unclaimed := c.attach(all, files)
 	all = c.withoutJobs(all)
 	separate, shared := c.separateFiles(unclaimed)
 	if len(all) == 1 && len(separate) > 0 { // the same unit starts every server
@@ -175,7 +185,7 @@ func (c *conversion) instances() []instance {
 		all = append(all, separate...)
 	}
 	for i := range all {
-		all[i].sources = append(slices.Clone(shared), all[i].sources...)
+		all[i].sources = slices.Concat(shared, all[i].sources, patches)
 		all[i].name = c.view(all[i].sources...).text(c.nodeName)
 	}
 	return all

@@ -222,8 +222,9 @@ func (r *Reader) readEtcdArguments(root *syntax.Node, o origin) bool {
 	if flags == nil && root.Get("etcd.local") == nil && distribution == "" && !isTalos {
 		return false
 	}
+	isPatch := isTalos && root.Get("machine.type") == nil
 	s := &Source{
-		Position: o.at(root.Line), Program: "etcd", IsProcess: true, Distribution: distribution,
+		Position: o.at(root.Line), Program: "etcd", IsProcess: !isPatch, Distribution: distribution,
 		Kubeadm: kubeadmOf(root, o), IsTalos: isTalos,
 	}
 	if tag := root.Get("etcd.local.imageTag"); tag != nil {

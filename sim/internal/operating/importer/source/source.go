@@ -53,7 +53,7 @@ type Source struct {
 	Distribution Distribution
 
 	Kubeadm *Kubeadm // nil unless kubeadm starts this etcd
-	IsTalos bool     // whether Talos starts this etcd
+	IsTalos bool     // whether Talos starts this etcd; a patch is not a process
 
 	Settings  []Setting // the environment and flags
 	Documents []Document
