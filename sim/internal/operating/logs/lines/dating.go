@@ -94,6 +94,16 @@ func fallbackTime(text []byte, begin, end int) (timestamp, []byte) {
 	return timestamp{}, nil
 }
 
+// completed adds to the timestamp of a line what only its envelope states.
+func (s timestamp) completed(envelope []byte) timestamp {
+	outer, _ := fallbackTime(envelope, 0, 0)
+	if outer.resolution > 0 && (s.resolution == 0 || s.clockOnly) {
+		outer.begin, outer.end = 0, 0 // it is not in the line
+		return outer
+	}
+	return s.refined(outer)
+}
+
 // refined adds to a whole-second timestamp the fraction of another on the same line, which was
 // written slightly later and may be in another time zone.
 func (s timestamp) refined(by timestamp) timestamp {

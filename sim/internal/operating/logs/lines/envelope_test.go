@@ -156,3 +156,32 @@ func TestEnvelopes(t *testing.T) {
 		}
 	})
 }
+
+func TestEnvelope_EmptyLastField(t *testing.T) {
+	const line = hclog + `[INFO]  raft: entering follower state: follower="Node at a:1 [Follower]" leader=`
+	want := describeAll(read(t, line+"\n").Facts)
+	for _, format := range []string{
+		`{"a":1,"MESSAGE":%q}`, `{"message": %q, "leader": "b"}`, `{"body":%q}`, `{"body": %q, "a": 1}`,
+	} {
+		log := read(t, fmt.Sprintf(format+"\n", line))
+		if got := describeAll(log.Facts); !slices.Equal(got, want) || len(log.Unparsed) > 0 {
+			t.Errorf("%s: got %q and unparsed fields %v, want %q and none", format, got, log.Unparsed, want)
+		}
+	}
+}
+
+func TestEnvelope_JoinsErrorDetailsOfOneHost(t *testing.T) {
+	const (
+		format = `{"MESSAGE": %q, "_HOSTNAME": %q}` + "\n"
+		line   = hclog + "[ERROR] agent: failed to join:"
+		detail = "\t* no route"
+	)
+	log := read(t, fmt.Sprintf(strings.Repeat(format, 4), line, "a", detail, "a", line, "b", detail, "a"))
+	var got []string
+	for _, w := range log.Warnings {
+		got = append(got, log.Streams[w.First.Stream].Name+" "+w.First.Text)
+	}
+	if want := []string{"a " + line + detail, "b " + line}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

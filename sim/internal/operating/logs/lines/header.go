@@ -100,6 +100,11 @@ func trailingName(text []byte, end int) []byte {
 	if text[0] != '{' || bytes.HasPrefix(text, []byte(`{"level"`)) {
 		return nil
 	}
+	return hostIn(text)
+}
+
+// hostIn returns the host or pod that a collector's JSON names, or nil.
+func hostIn(text []byte) []byte {
 	for _, key := range []string{"_HOSTNAME", "pod_name"} {
 		if name, _, ok := keyed(text, []byte(key)); ok {
 			return name

@@ -57,13 +57,21 @@ func payloadIn(text []byte) int {
 			return len(head) - len(rest)
 		}
 	}
-	if !bytes.HasPrefix(text, []byte(`{"`)) || bytes.HasPrefix(text, []byte(`{"@level"`)) {
+	return payloadField(text)
+}
+
+// payloadField is like payloadIn for JSON only.
+func payloadField(text []byte) int {
+	isObject := len(text) > 0 && text[0] == '{'
+	if !isObject || bytes.HasPrefix(text, []byte(`{"@level"`)) {
 		return 0
 	}
 	for _, key := range []string{"log", "msg", "message", "MESSAGE", "textPayload", "line",
 		"output"} {
-		if i := bytes.Index(text, []byte(`"`+key+`":"`)); i >= 0 {
-			return i + len(key) + len(`"":"`)
+		for _, colon := range []string{`":"`, `": "`} {
+			if _, rest, ok := bytes.Cut(text, []byte(`"`+key+colon)); ok {
+				return len(text) - len(rest)
+			}
 		}
 	}
 	return 0

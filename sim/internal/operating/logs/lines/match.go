@@ -1,6 +1,9 @@
 package lines
 
-import "bytes"
+import (
+	"bytes"
+	"regexp"
+)
 
 // read fills in a fact from a record that has the anchor at text[at:]. It returns the bounds of the
 // match, with end -1 if the record does not match. A match is not usable if its meaning depends on
@@ -155,6 +158,9 @@ func (f field) has(c byte) bool {
 	return isAlphanumeric(c) || c == '.' || c == ':' || c == '-' || c == '_'
 }
 
+// emptyLastField matches an empty value at the end of a line that is still in a collector's string.
+var emptyLastField = regexp.MustCompile(`^="(, ?"| ?})`)
+
 // keyed finds key=value, "key":"value", or [key=value]. The value is whole unless it is cut off.
 func keyed(s, key []byte) (value []byte, present, whole bool) {
 	for {
@@ -171,8 +177,8 @@ func keyed(s, key []byte) (value []byte, present, whole bool) {
 		case before == '"' && bytes.HasPrefix(s, []byte(`":`)):
 			value, whole = valueIn(bytes.TrimLeft(s[2:], " "))
 			return value, true, whole
-		case before == ' ' && bytes.HasPrefix(s, []byte(`=","`)):
-			return nil, true, true // the line ends here, and a collector's next field follows
+		case before == ' ' && emptyLastField.Match(s):
+			return nil, true, true
 		case (before == ' ' || before == '[') && bytes.HasPrefix(s, []byte("=")):
 			value, whole = valueIn(s[1:])
 			if before == '[' {

@@ -52,6 +52,7 @@ type Reader struct {
 	wrapped   int    // the width at which lines are known to be wrapped
 	joined    []byte // the buffer for a multiline record
 	unwrapped []byte // the buffer for a decoded record
+	envelope  []byte // the collector's JSON around the current record, or nil
 	latest    *stream
 	heading   string  // the server named by the last heading
 	program   string  // the program whose banner has begun, until its version
@@ -138,11 +139,11 @@ func (r *Reader) read(text []byte, last bool) (done int) {
 	for r.previous, r.flood.evicted = nil, r.warnings.evicted; done < len(text); {
 		r.rest = text[done:]
 		record, size := r.next(r.rest, last)
-		if size == 0 {
+		if record, size = r.open(record, size, last); size == 0 {
 			break
 		}
 		r.before = nil
-		if last && size >= len(r.rest)-len("\n```\n") {
+		if last && r.envelope == nil && size >= len(r.rest)-len("\n```\n") {
 			r.before = text[:done]
 		}
 		if r.prose || isBlank(r.previous) || r.mayBeRemark(record) {

@@ -145,13 +145,19 @@ func (r *Reader) streamOf(text []byte, begin, end int) (*stream, timestamp) {
 	if name == nil {
 		name, _ = cutColumn(text)
 	}
-	if r.latest != nil && at.resolution == 0 && name == nil {
+	if r.envelope != nil {
+		at = at.completed(r.envelope)
+	}
+	if r.latest != nil && at.resolution == 0 && name == nil && hostIn(r.envelope) == nil {
 		return r.latest, at
 	}
 	if name == nil {
 		name = trailingName(text, end)
 	} else if r.isStray(name) {
 		name = nil
+	}
+	if name == nil {
+		name = hostIn(r.envelope)
 	}
 	s := r.stream(cmp.Or(r.names.intern(name), r.heading))
 	if at.resolution > 0 && !at.local {
