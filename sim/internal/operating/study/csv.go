@@ -4,7 +4,9 @@ import (
 	"encoding/csv"
 	"io"
 	"math"
+	"regexp"
 	"strconv"
+	"strings"
 )
 
 // column returns the name of the metric in CSV and JSON, which includes its unit.
@@ -35,7 +37,10 @@ func (r *Report) WriteCSV(w io.Writer, _ TextOptions) error {
 				continue // the cell was not run with this seed
 			}
 			seed := strconv.FormatUint(r.seed(i), 10)
-			line := append([]string{seed, string(result.Status)}, r.Cells[cell].Values...)
+			line := []string{seed, string(result.Status)}
+			for _, v := range r.Cells[cell].Values {
+				line = append(line, escapeFormula(v))
+			}
 			for _, v := range result.Measures {
 				line = append(line, formatNumber(v))
 			}
@@ -44,6 +49,17 @@ func (r *Report) WriteCSV(w io.Writer, _ TextOptions) error {
 	}
 	c.Flush()
 	return c.Error()
+}
+
+// signedQuantity matches a signed number with an optional unit, or a range that starts with one.
+var signedQuantity = regexp.MustCompile(`^[-+][\d.]+[a-zµ%]*(\.\.[-+]?[\d.]+[a-zµ%]*)?$`)
+
+// escapeFormula prefixes v with an apostrophe if a spreadsheet would evaluate it as a formula.
+func escapeFormula(v string) string {
+	if strings.IndexAny(v, "=+-@\t\r") == 0 && !signedQuantity.MatchString(v) {
+		return "'" + v
+	}
+	return v
 }
 
 // formatNumber formats v, rounding non-integers to nine significant digits so that the output is
