@@ -32,6 +32,8 @@ type Log struct {
 	Other string
 	// Unrecognized reports that no line identifies its program. The log has only warnings.
 	Unrecognized bool
+	// PrettyPrinted reports that a timestamp in multiline JSON was read apart from its object.
+	PrettyPrinted bool
 	// Partial reports a sign of missing lines: a remark, an ellipsis, or a truncated line.
 	Partial     bool
 	Unconfirmed string // a name that appears only at the very end of a file

@@ -42,6 +42,8 @@ type Reader struct {
 	zones       []time.Duration // the UTC offsets seen
 	// unix and local report whether Unix times and times without a zone were seen.
 	unix, local bool
+	// prettyPrinted is the value of [Log.PrettyPrinted].
+	prettyPrinted bool
 
 	// The state of the current file.
 	file      string
@@ -142,6 +144,7 @@ func (r *Reader) read(text []byte, last bool) (done int) {
 		if record, size = r.open(record, size, last); size == 0 {
 			break
 		}
+		r.prettyPrinted = r.prettyPrinted || isDetachedTime(record)
 		r.before = nil
 		if last && r.envelope == nil && size >= len(r.rest)-len("\n```\n") {
 			r.before = text[:done]
