@@ -41,6 +41,7 @@ func (s *moduleServer) Copy() guest.Guest {
 	c := &detachedServer{moduleServer: *s, attach: func(c *detachedServer) {
 		c.instance = p.acquire(c.memory.size)
 		c.instance.server, c.random = &c.moduleServer, random
+		c.argBuffer = [2]uint64{} // the previous borrower's may have had another address
 		c.memory.writeTo(c.instance)
 	}}
 	c.detach()

@@ -22,6 +22,9 @@ type program struct {
 	*compiled
 	environ string // the environment variables, each as "name=value\x00"
 	image   image
+	// seedsItself reports that the module draws random numbers while it initializes. Its servers
+	// cannot start from the image, because they would share those numbers.
+	seedsItself bool
 
 	mu   sync.Mutex
 	idle map[uint32][]*instance // unused instances, keyed by memory size
@@ -33,6 +36,7 @@ type compiled struct {
 	code     wazero.CompiledModule
 	globals  int
 	threads  bool
+	isGo     bool
 	exported map[string]api.FunctionDefinition
 	variants sync.Map // see [program.withEnv]
 }
@@ -52,8 +56,10 @@ func load(code []byte) (*program, error) {
 	if isCommand(code) {
 		return nil, errors.New("the module is a whole server; name the file that describes it")
 	}
+	var goVersion string
 	if sections, ok := splitSections(code); ok {
-		gorelease.Warn(sections.goVersion())
+		goVersion = sections.goVersion()
+		gorelease.Warn(goVersion)
 	}
 	code, globals := exportGlobals(code)
 	p := &program{compiled: &compiled{globals: globals}}
@@ -69,6 +75,7 @@ func load(code []byte) (*program, error) {
 		return nil, err
 	}
 	p.threads = p.exports("threads")
+	p.isGo = goVersion != "" || p.threads // a stripped module has no version
 	if err := p.defineImports(context.Background()); err != nil {
 		return nil, err
 	}
@@ -175,16 +182,18 @@ func (p *program) warmUp() (err error) {
 	if err != nil {
 		return err
 	}
-	if p.exports("_initialize") {
-		i.call("_initialize")
-	}
-	i.call("room", argBufferMin) // many modules grow their memory on the first call
+	hasDrawn := false
+	i.random = func(int) int { hasDrawn = true; return 1 }
+	i.initialize()
+	// Go's runtime always draws, and is too slow to initialize at each start of a server.
+	p.seedsItself = hasDrawn && !p.isGo
 	p.image.memory = append([]byte(nil), i.bytes()...)
 	p.image.globals = i.globalValues()
 	p.idle = map[uint32][]*instance{p.image.size(): {i}}
 	return nil
 }
 
+// instantiate returns a new instance, in which no code has run.
 func (p *program) instantiate() (*instance, error) {
 	i := &instance{
 		program: p, calls: map[string]api.Function{}, now: 1, random: func(int) int { return 1 },
@@ -205,10 +214,38 @@ func (p *program) instantiate() (*instance, error) {
 	if i.memory = i.module.Memory(); i.memory == nil {
 		return nil, errors.New("the module defines no memory")
 	}
-	if p.exports(startName) {
-		i.call(startName)
-	}
 	return i, nil
+}
+
+// initialize runs the start function and the constructors of a new instance.
+func (i *instance) initialize() {
+	for _, function := range []string{startName, "_initialize"} {
+		if i.program.exports(function) {
+			i.call(function)
+		}
+	}
+	i.call("room", argBufferMin) // many modules grow their memory on the first call
+}
+
+// instanceFor returns an initialized instance for a server that is starting.
+func (p *program) instanceFor(start *guest.Start) *instance {
+	if !p.seedsItself {
+		return p.acquire(p.image.size())
+	}
+	// A used instance may have changed its tables or dropped its data segments.
+	i, err := p.instantiate()
+	if err != nil {
+		panic(err.Error())
+	}
+	defer func() {
+		if i.broken {
+			p.release(i)
+		}
+	}()
+	// Outside a run, Random may always return 0, which many generators reject as a seed.
+	i.random = func(n int) int { return (start.Random(n) + 1) % n }
+	i.initialize()
+	return i
 }
 
 // acquire returns a freshly initialized instance (see [image]), with its memory zero-extended to
@@ -225,6 +262,9 @@ func (p *program) acquire(size uint32) *instance {
 		if i, err = p.instantiate(); err != nil {
 			panic(err.Error())
 		}
+		if p.exports(startName) {
+			i.call(startName)
+		}
 		i.memory.Grow((size - i.memory.Size()) >> 16)
 	}
 	clear(i.bytes()[copy(i.bytes(), p.image.memory):])
@@ -232,11 +272,11 @@ func (p *program) acquire(size uint32) *instance {
 	return i
 }
 
-// release returns an instance to the pool. It closes the instance instead if a call has failed or
-// the memory cannot shrink, because a module can observe its size.
+// release returns an instance to the pool. It closes the instance instead if no server would reuse
+// it, if a call has failed, or if the memory cannot shrink, because a module can observe its size.
 func (p *program) release(i *instance) {
 	i.server = nil
-	if i.broken || !i.shrink() {
+	if p.seedsItself || i.broken || !i.shrink() {
 		i.module.Close(i.ctx)
 		return
 	}

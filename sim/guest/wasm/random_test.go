@@ -1,6 +1,7 @@
 package wasm_test
 
 import (
+	"slices"
 	"testing"
 
 	"raftkv/sim/internal/system/gobuild"
@@ -24,5 +25,60 @@ func TestGoServersGenerateDifferentIDs(t *testing.T) {
 	})
 	if compared != 3 {
 		t.Errorf("%d of 3 servers found their IDs unique; violation %+v", compared, r.Violation)
+	}
+}
+
+// ownGenerator is the example black box with a generator of its own. The macro SEED is the
+// expression that seeds the generator while the module initializes.
+const ownGenerator = `
+#include "sim.h"
+static uint64_t state;
+SIM_EXPORT(_initialize) void initialize(void) { while (!state) state = SEED; }
+static uint32_t next(void) { return (state = state * 6364136223846793005u + 1) >> 32; }
+#define sim_random next
+#include "blackbox.c"
+`
+
+// buildVariant compiles source, which may include blackbox.c.
+func buildVariant(t *testing.T, source string) string {
+	t.Helper()
+	return buildC(t, map[string]string{"main.c": source, "blackbox.c": contents(t, "c/blackbox.c")})
+}
+
+func TestInitialize_SeedsGeneratorOfEachServer(t *testing.T) {
+	s := withModule(t, "default", buildVariant(t, "#define SEED sim_random()"+ownGenerator))
+	if r := new(lab.Lab).Run(s, 1, nil); r.Status != lab.Pass {
+		t.Errorf("status %v, want a pass; violation %+v", r.Status, r.Violation)
+	}
+}
+
+func TestInitialize_DrawsOtherBytesAtEachStart(t *testing.T) {
+	module := buildVariant(t, emptyBlackBox+`
+__attribute__((import_module("wasi_snapshot_preview1"), import_name("random_get")))
+int random_get(char *, int);
+static char id[17];
+SIM_EXPORT(_initialize) void initialize(void) {
+	random_get(id, 16);
+	for (int i = 0; i < 16; i++) id[i] = 'a' + (id[i] & 15);
+}
+void sim_on_boot(const struct sim_boot *boot) { sim_print(id); }`)
+	s := withModule(t, "default", module, "num_nodes=3", "duration=1s", "settle=off",
+		`fault=[{at = "100ms", do = "crash", node = "n2", for = "100ms"}]`)
+	idsOf := func(seed uint64) (ids []string) {
+		new(lab.Lab).Run(s, seed, func(r *record.Record) {
+			if r.Kind == record.Printed {
+				ids = append(ids, r.Text)
+			}
+		})
+		return ids
+	}
+	first := idsOf(1)
+	all := slices.Concat(first, idsOf(2))
+	slices.Sort(all)
+	if got := len(slices.Compact(all)); got != 8 {
+		t.Errorf("got %d distinct IDs in two runs with four starts each, want 8", got)
+	}
+	if again := idsOf(1); !slices.Equal(again, first) {
+		t.Errorf("seed 1 gives the IDs %q after other runs, want %q", again, first)
 	}
 }

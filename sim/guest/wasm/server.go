@@ -66,10 +66,10 @@ type state struct {
 	commit raft.Index
 }
 
-// newServer returns a server with a fresh instance, which has not been called yet.
+// newServer returns a server with a freshly initialized instance.
 func newServer(p *program, start *guest.Start) *moduleServer {
 	s := &moduleServer{
-		instance: p.acquire(p.image.size()), open: map[uint64]bool{},
+		instance: p.instanceFor(start), open: map[uint64]bool{},
 		id: start.ID, founders: start.Founders, stalls: start.Stalls, settings: start.Settings,
 	}
 	s.server, s.output, s.omitted, s.wake, s.idle = s, nil, 0, 0, false

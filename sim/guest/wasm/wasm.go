@@ -5,7 +5,8 @@
 //
 // A module is a library: the simulator calls its exports, and each call returns. Between calls, the
 // module's entire state is in its memory and globals, so each server starts as a copy of a freshly
-// initialized instance.
+// initialized instance. A module that draws random numbers while it initializes is instead
+// initialized for each server, unless it is written in Go.
 //
 // Start reading at server.go, which translates the simulator's inputs to calls into the module.
 // simulator.go and wasi.go implement the module's imports. blackbox.go does both jobs for a module
