@@ -25,11 +25,23 @@ func TestCannotCampaign(t *testing.T) {
 	} {
 		l := NewLog("", nil)
 		l.Observe(&record.Record{Kind: record.Started, Server: 1, Event: 1})
-		l.ObserveTimer("n1", c.deadline, 0)
+		l.ObserveTimer("n1", c.deadline, 1)
 		c.role.Server, c.role.At = 1, now
 		l.Observe(&c.role)
 		if got := l.cannotCampaign(1); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestCannotCampaign_NotIfServerKeepsOwnTime(t *testing.T) {
+	for cause, deadline := range map[string]vtime.Time{"crash": vtime.Never, "forced election": 1} {
+		l := NewLog("", nil)
+		l.Observe(&record.Record{Kind: record.Started, Server: 1, Event: 1})
+		l.ObserveTimer("n1", deadline, 0)
+		l.Observe(&record.Record{Kind: record.BecameCandidate, Server: 1, At: 100})
+		if l.cannotCampaign(1) {
+			t.Errorf("after a %s: got true, want false", cause)
 		}
 	}
 }

@@ -110,11 +110,12 @@ func (l *Log) AddPayload(m *raft.Message, number uint64) {
 }
 
 // ObserveTimer notes the new deadline of the named server's election timer, which is [vtime.Never]
-// if the timer has stopped.
-func (l *Log) ObserveTimer(name string, deadline vtime.Time, _ vtime.Duration) {
+// if the timer has stopped. The timeout is 0 if the server has never armed the timer: a crash or a
+// forced election reports a deadline even for a server that keeps its own time.
+func (l *Log) ObserveTimer(name string, deadline vtime.Time, timeout vtime.Duration) {
 	for id := range l.servers {
 		if s := &l.servers[id]; raft.ServerID(id).String() == name {
-			s.hasTimer, s.deadline = true, deadline
+			s.hasTimer, s.deadline = s.hasTimer || timeout > 0, deadline
 			return
 		}
 	}
