@@ -2,6 +2,7 @@ package wasm_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/system/gobuild"
@@ -80,5 +81,29 @@ void sim_on_boot(const struct sim_boot *boot) { sim_print(id); }`)
 	}
 	if again := idsOf(1); !slices.Equal(again, first) {
 		t.Errorf("seed 1 gives the IDs %q after other runs, want %q", again, first)
+	}
+}
+
+func TestVerdict_NamesSharedSeed(t *testing.T) {
+	const (
+		noRoles   = "#define sim_report_role(role, term) (void)(role)\n"
+		noReplies = "#define sim_transmit(to, ...) if (*(u64 *)out.at == VOTE) " +
+			"sim_transmit(to, __VA_ARGS__)\n"
+	)
+	for macros, want := range map[string]bool{
+		"#define SEED sim_now()":                          true,
+		noRoles + "#define SEED sim_now()":                true,
+		noReplies + "#define SEED sim_random()":           false,
+		noRoles + noReplies + "#define SEED sim_random()": false,
+	} {
+		s := withModule(t, "default", buildVariant(t, "#include \"sim.h\"\n"+macros+ownGenerator))
+		r := new(lab.Lab).Run(s, 1, nil)
+		r.Explain(s)
+		var verdict strings.Builder
+		r.WriteVerdict(&verdict, 100)
+		got := strings.Contains(verdict.String(), "sim_random")
+		if got != want || !r.LacksProgress() {
+			t.Errorf("%s\ngot %v, hint %v; want no progress, hint %v", macros, r.Status, got, want)
+		}
 	}
 }

@@ -183,6 +183,9 @@ func (p *Progress) Entries() (out text.Entries) {
 	}
 	out.Add(label, period)
 	out.Add("servers", p.serverLines()...)
+	if p.isLockstep() {
+		out.Add("hint", lockstepHint)
+	}
 	out.Add("sent", p.linkLines()...)
 	out.Add("silent", p.silentLines()...)
 	if q := p.Queue; q.Length > 1 || q.Delay > 0 {

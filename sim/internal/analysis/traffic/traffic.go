@@ -6,6 +6,7 @@
 //
 //	traffic.go   collecting the messages and the state of each server
 //	progress.go  the report on a period without progress
+//	lockstep.go  detecting servers that choose the same election timeouts
 //	recent.go    lists of the messages of one server
 package traffic
 
@@ -84,6 +85,9 @@ type server struct {
 	leader   raft.ServerID // the leader that it knows of, which may be itself
 	hasTimer bool          // the simulator runs its election timer
 	deadline vtime.Time    // of that timer, or vtime.Never
+
+	campaigns    [lockstepMin]vtime.Time // when its last elections began, newest first, or 0
+	lastReceived vtime.Time
 }
 
 // NewLog returns an empty log for a run of the named protocol with the given environment variables.
@@ -149,6 +153,7 @@ func (l *Log) Observe(r *record.Record) {
 	case record.Healed:
 		l.healed = *r
 	}
+	l.observeCampaign(r)
 	l.last = *r
 }
 
