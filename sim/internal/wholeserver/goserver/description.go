@@ -100,11 +100,11 @@ func requireWith(r *toml.Reader, root *toml.Node, main string, dependent ...stri
 	}
 }
 
-// checkClient requires a Go client, the templates of requests, or a workload. A client whose
-// functions serve as calls may leave the other requests to templates.
+// checkClient requires a Go client, the templates of requests, or a workload. A client may leave
+// reads and writes to templates; [subject.build] checks its functions.
 func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	switch {
-	case root.Child("client") != nil && (root.Child("put") == nil || !d.namesFunctions()):
+	case root.Child("client") != nil && root.Child("put") == nil:
 		unused := root.ChildrenNamed(append(templateNames(), "value", "local_get")...)
 		if !slices.ContainsFunc(d.optionalRequests(), (*request).isTemplate) {
 			unused = append(unused, root.ChildrenNamed("not_found", "failed", "written")...)

@@ -142,7 +142,7 @@ var invalid = map[string]string{ // the location of the error in each file
 	minimal + `delete = "DELETE x/k"`:                    "4:10",
 	minimal + `join = "GET https://x"`:                   "4:8",
 	minimal + `not_found = "("`:                          "4:13",
-	minimal + `client = "c.go"`:                          "2:1",
+	"package = '.'\nget = 'GET x/{key}'\nclient = 'c'":   "2:1",
 	minimal + `files = {a.json = "x"}`:                   "4:10",
 	minimal + `election_timeout = "0s"`:                  "4:20",
 	minimal + `join = "GRPC x:1/Join"`:                   "4:8",

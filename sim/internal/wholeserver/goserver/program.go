@@ -44,6 +44,10 @@ func (s *subject) build(dir string) (sum string, err error) {
 		if s.clientFuncs, err = wasmbuild.ClientFuncs(b.Client, hasTemplates); err != nil {
 			return "", err
 		}
+		if len(s.clientFuncs) == 0 && !s.namesFunctions() {
+			return "", fmt.Errorf("%s has no effect with the keys put and get, because it "+
+				"declares neither func Join nor a function that a key names", b.Client)
+		}
 	}
 	s.programs = map[claims.Program]*program{}
 	if s.programs[claims.Original], err = compile(b); err != nil {
