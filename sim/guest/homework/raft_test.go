@@ -69,7 +69,7 @@ func build(t *testing.T) string {
 		t.Fatal(err)
 	}
 	_, command, _ := strings.Cut(string(source), "\tclang ")
-	command, _, _ = strings.Cut(command, "\n")
+	command, _, _ = strings.Cut(strings.ReplaceAll(command, "\\\n//", ""), "\n")
 	built := filepath.Join(t.TempDir(), "raft.wasm")
 	clang := exec.Command("clang", strings.Fields(strings.Replace(command, "raft.wasm", built, 1))...)
 	clang.Dir = cDir

@@ -1,7 +1,8 @@
 // A minimal Raft that runs as a black box; see sim/docs/testing/webassembly.md. It implements
 // Figure 2 of the paper and snapshots (§7), with its own messages and its own disk format.
 //
-//	clang --target=wasm32 -mbulk-memory -O2 -nostdlib -Wl,--no-entry -o blackbox.wasm blackbox.c
+//	clang --target=wasm32 -mbulk-memory -O2 -nostdlib -Wl,--no-entry -o blackbox.wasm blackbox.c \
+//	    -Wl,--stack-first,-z,stack-size=1048576 -fsanitize=null -fsanitize-trap=null
 #include "sim.h"
 
 typedef uint64_t u64;

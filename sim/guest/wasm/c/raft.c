@@ -1,6 +1,7 @@
 // A minimal Raft that implements only Figure 2 of the paper; see sim/docs/testing/typed-modules.md.
 //
-//	clang --target=wasm32 -mbulk-memory -O2 -nostdlib -Wl,--no-entry -o raft.wasm raft.c
+//	clang --target=wasm32 -mbulk-memory -O2 -nostdlib -Wl,--no-entry -o raft.wasm raft.c \
+//	    -Wl,--stack-first,-z,stack-size=1048576 -fsanitize=null -fsanitize-trap=null
 #include "sim.h"
 
 typedef uint64_t u64;
