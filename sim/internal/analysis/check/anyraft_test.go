@@ -78,7 +78,7 @@ func TestHabits(t *testing.T) {
 // raftkv/raft never does. See [Checker.AllowAnyRaft].
 var anyRaftCases = []twinCase{
 	{
-		name: "a follower remembers what its leader has told it, though an earlier message comes later",
+		name: "a delayed AppendEntries does not lower the index through which a follower may commit",
 		good: func(s *script) {
 			s.bootstrapTwo()
 			s.receivesAppend(n3, n1, 1, 2, 2)
@@ -95,7 +95,7 @@ var anyRaftCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name: "what a follower has accepted is verified; what it has refused is not",
+		name: "a follower may commit entries that an accepted AppendEntries matched, but not a rejected one",
 		good: func(s *script) {
 			s.bootstrapTwo()
 			s.receivesAppend(n3, n1, 2, 2, 1)
@@ -113,7 +113,7 @@ var anyRaftCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name: "a message of an earlier leader changes nothing of what the present one has told",
+		name: "an AppendEntries of an earlier term does not change how far a follower may commit",
 		good: func(s *script) {
 			s.secondTerm()
 			s.receivesAppend(n3, n2, 2, 2, 1)
@@ -131,7 +131,7 @@ var anyRaftCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name: "a snapshot that need not be installed says what is committed",
+		name: "a follower may commit through a fully received snapshot without installing it",
 		good: func(s *script) { s.bootstrapTwo(); s.deliversChunk(true); s.commits(2, n3) },
 		bad:  func(s *script) { s.bootstrapTwo(); s.deliversChunk(false); s.commits(2, n3) },
 
@@ -139,7 +139,7 @@ var anyRaftCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name: "a snapshot may be answered like entries, also after a crash that lost the same answer",
+		name: "a snapshot may be acknowledged with an AppendEntries response equal to one lost in a crash",
 		good: func(s *script) { s.crashesHoldingAck(); s.deliversChunk(true); s.acknowledges(n3, n1, 1, 2, 1) },
 		bad:  func(s *script) { s.crashesHoldingAck(); s.acknowledges(n3, n1, 1, 2, 1) },
 
@@ -147,7 +147,7 @@ var anyRaftCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "who has left the term of its leader need not stand by it",
+		name: "leader stickiness ends when a follower enters a later term",
 		good: func(s *script) {
 			s.bootstrap()
 			s.receivesAppend(n3, n1, 1, 1, 1)
@@ -167,7 +167,7 @@ var anyRaftCases = []twinCase{
 		first: site{VoteLoyal, record.Sent, n3},
 	},
 	{
-		name: "a refusal may wait, and be sent when there is another request",
+		name: "a vote rejection queued before a leadership transfer may be sent during it",
 		good: func(s *script) {
 			s.bootstrap()
 			s.holdsRejection()
@@ -183,7 +183,7 @@ var anyRaftCases = []twinCase{
 		first: site{VoteLoyal, record.Held, n3},
 	},
 	{
-		name: "a configuration may count when it is applied, not when the log has it",
+		name: "a majority of the old configuration may elect a leader until the new one is applied",
 		good: func(s *script) { s.withoutN3(); s.winsElection(n2, 2, 2, 1, n3) },
 		bad:  func(s *script) { s.withoutN3(); s.winsElection(n2, 2, 2, 1) },
 
@@ -191,7 +191,7 @@ var anyRaftCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n2},
 	},
 	{
-		name: "a pre-vote for the term of the leader deposes nobody",
+		name: "a follower with a current leader may grant a pre-vote for that leader's term, but not the next",
 		good: func(s *script) { s.hearsN1(); s.grantsPreVoteIn(1) },
 		bad:  func(s *script) { s.hearsN1(); s.grantsPreVoteIn(2) },
 
@@ -199,7 +199,7 @@ var anyRaftCases = []twinCase{
 		first: site{VoteLoyal, record.Sent, n3},
 	},
 	{
-		name: "who acknowledges no entry promises nothing",
+		name: "an acknowledgment needs a durable term only if it covers an entry",
 		good: func(s *script) { s.meetsSecondLeader(); s.acknowledges(n3, n2, 2, 0, 0) },
 		bad:  func(s *script) { s.meetsSecondLeader(); s.acknowledges(n3, n2, 2, 1, 1) },
 

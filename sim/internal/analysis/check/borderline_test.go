@@ -8,7 +8,7 @@ import (
 // borderlineCases contains near misses: each bad script breaks just one condition of a rule.
 var borderlineCases = []twinCase{
 	{
-		name: "to have held another entry at the index is not to hold this one",
+		name: "a follower must persist the entry that it acknowledges, not just one with the same index",
 		good: func(s *script) {
 			s.twoSecondEntries()
 			s.entersTerm(n3, 2, raft.None)
@@ -27,7 +27,7 @@ var borderlineCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "what leaves at once attests what the leader holds",
+		name: "an acknowledgment that is sent immediately must match the leader's log",
 		good: func(s *script) { s.twoSecondEntries(); s.acknowledges(n3, n1, 1, 2, 1) },
 		bad: func(s *script) {
 			s.twoSecondEntries()
@@ -38,7 +38,7 @@ var borderlineCases = []twinCase{
 		first: site{AppendAgrees, record.Sent, n3},
 	},
 	{
-		name: "a disk tells of the term of its last entry, not of its index alone",
+		name: "a disk sync reports the term of the last entry written",
 		good: func(s *script) { s.bootstrap(); s.persistsEntry(2, 1, "x", n1, n3) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -52,7 +52,7 @@ var borderlineCases = []twinCase{
 		first: site{Durability, record.Persisted, n3},
 	},
 	{
-		name: "who leads has voted, though it asked nobody",
+		name: "a sole voter that becomes leader cannot vote for another server in that term",
 		good: func(s *script) { s.leadsAlone(); s.follows(n2, 2); s.entersTerm(n1, 2, n2); s.sendsVote(n1, n2, 2) },
 		bad:  func(s *script) { s.leadsAlone(); s.writesVote(n1, 1, n2); s.persists(n1); s.sendsVote(n1, n2, 1) },
 
@@ -60,7 +60,7 @@ var borderlineCases = []twinCase{
 		first: site{VoteOnce, record.Written, n1},
 	},
 	{
-		name: "a vote of an earlier term counts for nothing after one of this term, too",
+		name: "a vote of an earlier term does not count, even if it arrives after a current one",
 		good: func(s *script) { s.lateVote(); s.exchangesVote(n4, n1, 2, 0, 0); s.leads(n1, 2) },
 		bad:  func(s *script) { s.lateVote(); s.leads(n1, 2) },
 

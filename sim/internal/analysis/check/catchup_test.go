@@ -8,7 +8,7 @@ import (
 
 var catchUpCases = []twinCase{
 	{
-		name: "after a refusal a leader goes back",
+		name: "a leader decreases nextIndex after a rejected AppendEntries",
 		good: func(s *script) { s.probes(2); s.rejectsEntries(n3, n1, 2); s.sendsAppend(n1, n3, 1, 2) },
 		bad:  func(s *script) { s.probes(2); s.rejectsEntries(n3, n1, 2); s.sendsAppend(n1, n3, 2, 1) },
 
@@ -17,7 +17,7 @@ var catchUpCases = []twinCase{
 	},
 	{
 		// Exemption: the rejection belongs to a request that the leader has since superseded.
-		name: "only its last request tells a leader anything",
+		name: "a leader may ignore the rejection of a superseded AppendEntries",
 		good: func(s *script) {
 			s.probes(2)
 			s.sendsAppend(n1, n3, 1, 2)
@@ -34,7 +34,7 @@ var catchUpCases = []twinCase{
 		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
-		name:  "a rejection of an earlier window is not one of the same request in this window",
+		name:  "a leader may ignore a rejection from an earlier pipeline window, even of an identical request",
 		good:  func(s *script) { s.rejectsOneOfTwoWindows(1) },
 		bad:   func(s *script) { s.rejectsOneOfTwoWindows(3) },
 		fails: SetOf(AppendGoesOn),
@@ -43,7 +43,7 @@ var catchUpCases = []twinCase{
 	{
 		// Exemption: a rejection because of a stale term reveals nothing about the log. Message
 		// numbers are unique only within a link.
-		name: "what it refused another leader is another matter",
+		name: "a leader need not decrease nextIndex for a rejection sent to another leader",
 		good: func(s *script) {
 			s.probes(2)
 			s.rejectsEntries(n3, n2, 2)
@@ -60,7 +60,7 @@ var catchUpCases = []twinCase{
 		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
-		name: "what a follower has accepted, it does not lack",
+		name: "a leader returns to a rejected prevLogIndex only after an acknowledgment",
 		good: func(s *script) {
 			s.probes(2)
 			s.rejectsEntries(n3, n1, 2)
@@ -78,7 +78,7 @@ var catchUpCases = []twinCase{
 		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
-		name: "a leader sends a follower what it lacks, as far as that answers",
+		name: "a leader sends missing entries to a follower that responds to its heartbeats",
 		good: func(s *script) {
 			s.followerLags(2)
 			s.heartbeats(n1, n3, maxEmptyHeartbeats)
@@ -92,7 +92,7 @@ var catchUpCases = []twinCase{
 	},
 	{
 		// Exemption: the sending thread or the responding thread may be stalled.
-		name: "a server with a held thread may stop sending",
+		name: "replication may pause while a thread of the leader or follower is stalled",
 		good: func(s *script) {
 			s.followerLags(2)
 			s.stalls(n1, vtime.Second)
@@ -113,7 +113,7 @@ var catchUpCases = []twinCase{
 		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
-		name: "to who lacks nothing it sends nothing but heartbeats, though the disk is slow",
+		name: "a leader need not resend entries that a follower has appended but not yet persisted",
 		good: func(s *script) {
 			s.followerLags(3)
 			s.appends(n3, 3, 1, "y")

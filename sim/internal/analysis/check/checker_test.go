@@ -45,7 +45,7 @@ var propertyCases = []twinCase{
 		first: site{ElectionSafety, record.BecameLeader, n4},
 	},
 	{
-		name: "a term has one leader, found among later ones",
+		name: "a term has one leader, even after a later term has elected one",
 		good: func(s *script) { s.starts(n1, n2, n3); s.leads(n2, 3); s.leads(n1, 5); s.leads(n3, 4) },
 		bad:  func(s *script) { s.starts(n1, n2, n3); s.leads(n2, 3); s.leads(n1, 5); s.leads(n3, 3) },
 
@@ -53,7 +53,7 @@ var propertyCases = []twinCase{
 		first: site{ElectionSafety, record.BecameLeader, n3},
 	},
 	{
-		name: "a restart forgets the term that was won",
+		name: "a restarted leader does not become leader in the same term again",
 		good: func(s *script) {
 			s.starts(n1)
 			s.leads(n1, 1)
@@ -73,7 +73,7 @@ var propertyCases = []twinCase{
 		first: site{ElectionSafety, record.BecameLeader, n1},
 	},
 	{
-		name: "who leads a term beside another need not hold what that one commits",
+		name: "a second leader in a term violates Election Safety, but not Leader Completeness",
 		good: func(s *script) {
 			s.starts(n2, n4)
 			s.leads(n2, 1)
@@ -94,7 +94,7 @@ var propertyCases = []twinCase{
 		first: site{ElectionSafety, record.BecameLeader, n4},
 	},
 	{
-		name: "a leader drops nothing",
+		name: "a leader never deletes entries from its log",
 		good: func(s *script) {
 			s.begins()
 			s.appends(n1, 2, 1, "x")
@@ -111,7 +111,7 @@ var propertyCases = []twinCase{
 		first: site{LeaderAppendOnly, record.Truncated, n1},
 	},
 	{
-		name: "a leader writes nothing anew",
+		name: "a leader never overwrites an entry in its log",
 		good: func(s *script) { s.begins(); s.appends(n1, 2, 1, "x"); s.appends(n1, 3, 1, "y") },
 		bad:  func(s *script) { s.begins(); s.appends(n1, 2, 1, "x"); s.appends(n1, 2, 1, "x") },
 
@@ -119,7 +119,7 @@ var propertyCases = []twinCase{
 		first: site{LeaderAppendOnly, record.Appended, n1},
 	},
 	{
-		name: "a crash ends the leadership",
+		name: "a former leader may truncate its log after a restart",
 		good: func(s *script) {
 			s.starts(n1)
 			s.leads(n1, 1)
@@ -142,7 +142,7 @@ var propertyCases = []twinCase{
 		first: site{LeaderAppendOnly, record.Truncated, n1},
 	},
 	{
-		name: "one index and term, one entry",
+		name: "entries with the same index and term have the same command",
 		good: func(s *script) { s.begins(); s.appendAll(2, 1, "x", n1, n3) },
 		bad:  func(s *script) { s.begins(); s.appends(n1, 2, 1, "x"); s.appends(n3, 2, 1, "y") },
 
@@ -150,7 +150,7 @@ var propertyCases = []twinCase{
 		first: site{LogMatching, record.Appended, n3},
 	},
 	{
-		name: "one index and term, one log before it",
+		name: "logs that share an entry are identical in all preceding entries",
 		good: func(s *script) {
 			s.begins()
 			s.appends(n2, 2, 1, "x")
@@ -171,7 +171,7 @@ var propertyCases = []twinCase{
 		first: site{LogMatching, record.Appended, n3},
 	},
 	{
-		name: "a disk gives back what was written",
+		name: "a recovered entry has the command that was appended",
 		good: func(s *script) { s.begins(); s.crashes(n2); s.restarts(n2); s.recovers(n2, 1, 1, "") },
 		bad:  func(s *script) { s.begins(); s.crashes(n2); s.restarts(n2); s.recovers(n2, 1, 1, "rot") },
 
@@ -193,7 +193,7 @@ var propertyCases = []twinCase{
 	{
 		// The checker does not know which entries n1 commits after the gap in its log, so it
 		// reports no violation when other servers commit those entries.
-		name: "a gap is all that is known of a log",
+		name: "committing past a gap in the log violates only Log Matching",
 		good: func(s *script) {
 			s.begins()
 			s.appendAll(2, 1, "x", n1, n2)
@@ -220,7 +220,7 @@ var propertyCases = []twinCase{
 		first: site{LogMatching, record.Appended, n1},
 	},
 	{
-		name: "a log with a gap may hold all that is committed",
+		name: "a leader with a gap in its log is not checked for Leader Completeness",
 		good: func(s *script) { s.twoCommitted(); s.appends(n2, 4, 1, "z"); s.leads(n2, 2) },
 		bad:  func(s *script) { s.twoCommitted(); s.appends(n3, 4, 1, "z"); s.leads(n3, 2) },
 
@@ -228,7 +228,7 @@ var propertyCases = []twinCase{
 		first: site{LogMatching, record.Appended, n3},
 	},
 	{
-		name: "who has a gap in the log still applies what others do",
+		name: "a server with a gap in its log is still checked for State Machine Safety",
 		good: func(s *script) { s.twoCommitted(); s.applyBoth(n1, n2, n3) },
 		bad: func(s *script) {
 			s.twoCommitted()
@@ -241,7 +241,7 @@ var propertyCases = []twinCase{
 		first: site{LogMatching, record.Appended, n3},
 	},
 	{
-		name: "what is overwritten is dropped first",
+		name: "a follower deletes a conflicting entry before it appends the replacement",
 		good: func(s *script) {
 			s.begins()
 			s.appends(n2, 2, 1, "x")
@@ -253,7 +253,7 @@ var propertyCases = []twinCase{
 		first: site{LogMatching, record.Appended, n2},
 	},
 	{
-		name: "a log keeps only what it has",
+		name: "a log cannot be truncated at an index beyond its end",
 		good: func(s *script) { s.begins(); s.appends(n2, 2, 1, "x"); s.truncates(n2, 2) },
 		bad:  func(s *script) { s.begins(); s.appends(n2, 2, 1, "x"); s.truncates(n2, 4) },
 
@@ -261,7 +261,7 @@ var propertyCases = []twinCase{
 		first: site{LogMatching, record.Truncated, n2},
 	},
 	{
-		name: "a leader holds what was committed before its term",
+		name: "a leader has every entry committed in earlier terms",
 		good: func(s *script) {
 			s.begins()
 			s.appendAll(2, 1, "x", n1, n2)
@@ -278,7 +278,7 @@ var propertyCases = []twinCase{
 		first: site{LeaderCompleteness, record.BecameLeader, n3},
 	},
 	{
-		name: "an entry of an earlier term commits by counting (Figure 8)",
+		name: "committing an earlier term's entry by counting replicas violates Leader Completeness (Figure 8)",
 		good: func(s *script) { s.figure8(); s.leads(n5, 5) },
 		bad:  func(s *script) { s.figure8(); s.commits(2, n1); s.leads(n5, 5) },
 
@@ -292,7 +292,7 @@ var propertyCases = []twinCase{
 		// Bad: n3 is also elected late, but it commits an entry that n1, the leader of a higher
 		// term, lacks. A check in time order would miss this, because nothing was committed when n1
 		// was elected.
-		name: "the leader of a lower term is elected late",
+		name: "Leader Completeness orders leaders by term, not by time of election",
 		good: func(s *script) {
 			s.starts(n1, n2, n3)
 			s.leads(n1, 5)
@@ -315,7 +315,7 @@ var propertyCases = []twinCase{
 	{
 		// Two leaders are elected in higher terms before the late commit. The second one lacked the
 		// committed entry at its election, but has since overwritten its log and now has it.
-		name: "a commit of a lower term, after two elections and a rewrite",
+		name: "a late commit is checked against the logs that leaders of later terms had when elected",
 		good: func(s *script) { s.lateCommit("x") },
 		bad:  func(s *script) { s.lateCommit("y") },
 
@@ -323,7 +323,7 @@ var propertyCases = []twinCase{
 		first: site{LeaderCompleteness, record.Committed, n1},
 	},
 	{
-		name: "servers commit the same",
+		name: "servers commit the same entry at each index",
 		good: func(s *script) { s.begins(); s.appendAll(2, 1, "x", n1, n2); s.commits(2, n1, n2) },
 		bad: func(s *script) {
 			s.begins()
@@ -335,7 +335,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Committed, n2},
 	},
 	{
-		name: "a follower commits after a leader",
+		name: "a follower commits an entry only after a leader has committed it",
 		good: func(s *script) {
 			s.begins()
 			s.appendAll(2, 1, "x", n1, n2)
@@ -353,7 +353,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Committed, n2},
 	},
 	{
-		name: "a follower's word commits nothing",
+		name: "a commit by a follower alone does not justify a response to the client",
 		good: func(s *script) {
 			s.begins()
 			s.appendAll(2, 1, "x", n1, n2)
@@ -370,7 +370,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Committed, n2},
 	},
 	{
-		name: "the commit index stays in the log",
+		name: "the commit index does not exceed the last log index",
 		good: func(s *script) { s.begins(); s.appends(n1, 2, 1, "x"); s.commits(2, n1) },
 		bad:  func(s *script) { s.begins(); s.commits(2, n1) },
 
@@ -378,7 +378,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Committed, n1},
 	},
 	{
-		name: "what is committed is not dropped",
+		name: "a server never deletes a committed entry",
 		good: func(s *script) { s.begins(); s.appends(n2, 2, 1, "x"); s.truncates(n2, 1) },
 		bad:  func(s *script) { s.begins(); s.appends(n2, 2, 1, "x"); s.truncates(n2, 0) },
 
@@ -386,7 +386,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Truncated, n2},
 	},
 	{
-		name: "only what is committed is applied",
+		name: "only committed entries are applied",
 		good: func(s *script) {
 			s.begins()
 			s.appends(n1, 2, 1, "x")
@@ -403,7 +403,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
-		name: "an entry is applied once in a life",
+		name: "an entry is applied only once between restarts",
 		good: func(s *script) {
 			s.begins()
 			s.crashes(n1)
@@ -433,7 +433,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
-		name: "what is applied stands in the log",
+		name: "an applied entry matches the log entry at its index",
 		good: func(s *script) { s.twoCommitted(); s.applies(n1, 2, 1, "x", 7) },
 		bad:  func(s *script) { s.twoCommitted(); s.applies(n1, 2, 1, "y", 7) },
 
@@ -441,7 +441,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
-		name: "the same entries make the same store",
+		name: "state machines that apply the same entries reach the same state",
 		good: func(s *script) { s.twoCommitted(); s.applyAll(2, 1, "x", 7, n1, n2) },
 		bad: func(s *script) {
 			s.twoCommitted()
@@ -453,7 +453,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n2},
 	},
 	{
-		name: "a restart makes the same store",
+		name: "reapplying the log after a restart yields the same state",
 		good: func(s *script) { s.reapplies(7) },
 		bad:  func(s *script) { s.reapplies(8) },
 
@@ -461,7 +461,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
-		name: "who is told that it is done is told of a committed entry",
+		name: "a request succeeds only after its entry is committed",
 		good: func(s *script) {
 			s.begins()
 			s.appends(n1, 2, 1, "x")
@@ -478,7 +478,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
-		name: "who is told that it is done is told of its own entry",
+		name: "a successful response refers to an entry with the request's command",
 		good: func(s *script) { s.twoCommitted(); s.clientSucceeds(1, 1, 2, 1, "x") },
 		bad:  func(s *script) { s.twoCommitted(); s.clientSucceeds(1, 1, 2, 1, "y") },
 
@@ -486,7 +486,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
-		name: "who is told that it is done is told by which entry",
+		name: "a successful response identifies its log entry",
 		good: func(s *script) { s.twoCommitted(); s.clientSucceeds(1, 1, 2, 1, "x") },
 		bad:  func(s *script) { s.twoCommitted(); s.clientSucceeds(1, 1, 0, 0, "x") },
 
@@ -494,7 +494,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
-		name: "of several entries the first that differs is named, and what a client was told of any",
+		name: "a commit of several conflicting entries is reported at the first, and as a lost acknowledged write",
 		good: func(s *script) { s.twoCommitted(); s.clientSucceeds(1, 1, 2, 1, "x"); s.applyBoth() },
 		bad: func(s *script) {
 			s.twoCommitted()
@@ -508,7 +508,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Committed, n3},
 	},
 	{
-		name: "what a client was told is committed nowhere else",
+		name: "no server commits a different entry at the index of an acknowledged write",
 		good: func(s *script) {
 			s.twoCommitted()
 			s.clientSucceeds(1, 1, 2, 1, "x")
@@ -525,7 +525,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Committed, n3},
 	},
 	{
-		name: "what a client was told is what all apply",
+		name: "no server applies a different command at the index of an acknowledged write",
 		good: func(s *script) { s.twoCommitted(); s.clientSucceeds(1, 1, 2, 1, "x"); s.applies(n2, 2, 1, "x", 7) },
 		bad:  func(s *script) { s.twoCommitted(); s.clientSucceeds(1, 1, 2, 1, "x"); s.applies(n2, 2, 1, "y", 7) },
 
@@ -534,7 +534,7 @@ var propertyCases = []twinCase{
 	},
 	{
 		// The conflicting commit precedes the response, so only the final check can detect it.
-		name: "what a client was told is still there at the end",
+		name: "no committed entry conflicts with an acknowledged write at the end of a run",
 		good: func(s *script) {
 			s.twoCommitted()
 			s.clientSucceeds(1, 1, 2, 1, "x")
@@ -553,7 +553,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Committed, n3},
 	},
 	{
-		name: "of a request one entry is made",
+		name: "a request is proposed only once",
 		good: func(s *script) { s.begins(); s.proposesAt(n1, 1, 1, 2) },
 		bad:  func(s *script) { s.begins(); s.proposesAt(n1, 1, 1, 2); s.proposesAt(n1, 1, 1, 3) },
 
@@ -561,7 +561,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Proposed, n1},
 	},
 	{
-		name: "who is told that it is done is told by the entry made of it",
+		name: "a successful response refers to the index at which the request was proposed",
 		good: func(s *script) { s.proposesAt(n1, 1, 1, 2); s.twoCommitted(); s.clientSucceeds(1, 1, 2, 1, "x") },
 		bad:  func(s *script) { s.proposesAt(n1, 1, 1, 3); s.twoCommitted(); s.clientSucceeds(1, 1, 2, 1, "x") },
 
@@ -569,7 +569,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
-		name: "who refuses has made no entry",
+		name: "a server does not reject a request that it has proposed",
 		good: func(s *script) {
 			s.begins()
 			s.proposes(n1, 2, 5)
@@ -582,7 +582,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Refused, n2},
 	},
 	{
-		name: "who has refused makes no entry",
+		name: "a server does not propose a request that it has rejected",
 		good: func(s *script) { s.begins(); s.rejectsRequest(n3, 2, 5); s.proposes(n1, 2, 5) },
 		bad:  func(s *script) { s.begins(); s.rejectsRequest(n2, 2, 5); s.proposes(n2, 2, 5) },
 
@@ -590,7 +590,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Proposed, n2},
 	},
 	{
-		name: "a definite no is one",
+		name: "a rejected request has no log entry",
 		good: func(s *script) { s.begins(); s.proposes(n1, 2, 4); s.clientRejected(2, 5) },
 		bad:  func(s *script) { s.begins(); s.proposes(n1, 2, 5); s.clientRejected(2, 5) },
 
@@ -598,7 +598,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
-		name: "a definite no remains one",
+		name: "a request is not proposed after its client has received a rejection",
 		good: func(s *script) { s.begins(); s.clientRejected(2, 5); s.proposes(n1, 2, 6) },
 		bad:  func(s *script) { s.begins(); s.clientRejected(2, 5); s.proposes(n1, 2, 5) },
 
@@ -606,7 +606,7 @@ var propertyCases = []twinCase{
 		first: site{Acknowledged, record.Proposed, n1},
 	},
 	{
-		name: "in the end all have applied the same",
+		name: "all servers have applied the same entries when a run settles",
 		good: func(s *script) { s.twoCommitted(); s.applyBoth(n1, n2, n3); s.settles() },
 		bad:  func(s *script) { s.twoCommitted(); s.applyBoth(n1, n3); s.settles() },
 
@@ -614,7 +614,7 @@ var propertyCases = []twinCase{
 		first: site{Agreement, record.Finished, raft.None},
 	},
 	{
-		name: "in the end all that is committed is applied",
+		name: "every committed entry is applied when a run settles",
 		good: func(s *script) { s.begins(); s.settles() },
 		bad:  func(s *script) { s.twoCommitted(); s.settles() },
 
@@ -622,7 +622,7 @@ var propertyCases = []twinCase{
 		first: site{Agreement, record.Finished, raft.None},
 	},
 	{
-		name: "who does not run need not agree",
+		name: "crashed and paused servers need not converge",
 		good: func(s *script) {
 			s.twoCommitted()
 			s.applyBoth(n2)
@@ -640,7 +640,7 @@ var propertyCases = []twinCase{
 		first: site{Agreement, record.Finished, raft.None},
 	},
 	{
-		name: "in the end all hold the same store",
+		name: "all state machines have the same state when a run settles",
 		good: func(s *script) { s.twoCommitted(); s.applyBoth(n1, n2, n3); s.settles() },
 		bad: func(s *script) {
 			s.twoCommitted()
@@ -653,7 +653,7 @@ var propertyCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n3},
 	},
 	{
-		name: "every request ends",
+		name: "every request completes before the time limit",
 		good: func(s *script) { s.begins(); s.ends(record.TimeUp, 0) },
 		bad:  func(s *script) { s.begins(); s.ends(record.TimeUp, 2) },
 

@@ -8,7 +8,7 @@ import (
 // diskCases covers the durability of promises, recovery from disk, and monotonic state.
 var diskCases = []twinCase{
 	{
-		name: "who asks for votes has its own on disk",
+		name: "a candidate persists its own vote before it requests votes",
 		good: func(s *script) { s.bootstrap(); s.startsElection(n2, 2); s.requestsVote(n2, n3, 1, 1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -21,7 +21,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Sent, n2},
 	},
 	{
-		name: "who votes has the vote on disk",
+		name: "a server persists its vote before it sends it",
 		good: func(s *script) { s.bootstrap(); s.entersTerm(n3, 2, n2); s.sendsVote(n3, n2, 2) },
 		bad:  func(s *script) { s.bootstrap(); s.entersTerm(n3, 2, raft.None); s.sendsVote(n3, n2, 2) },
 
@@ -31,7 +31,7 @@ var diskCases = []twinCase{
 	{
 		// Exemption: when the held vote is sent, term 3 is already durable, so n3 cannot vote again
 		// in term 2.
-		name: "a vote leaves when a later term is durable",
+		name: "a queued vote may be sent once a later term is durable",
 		good: func(s *script) {
 			s.bootstrap()
 			s.follows(n3, 2)
@@ -51,7 +51,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "who accepts entries has them on disk",
+		name: "a follower persists entries before it acknowledges them",
 		good: func(s *script) { s.bootstrap(); s.persistsEntry(2, 1, "x", n1, n2); s.acknowledges(n2, n1, 1, 2, 1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -64,7 +64,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Sent, n2},
 	},
 	{
-		name: "who accepts entries has the term on disk",
+		name: "a follower persists its term before it acknowledges entries",
 		good: func(s *script) { s.bootstrap(); s.entersTerm(n2, 2, raft.None); s.acknowledges(n2, n3, 2, 1, 1) },
 		bad:  func(s *script) { s.bootstrap(); s.follows(n2, 2); s.acknowledges(n2, n3, 2, 1, 1) },
 
@@ -74,7 +74,7 @@ var diskCases = []twinCase{
 	{
 		// Exemption: one sync covers both the entry and its replacement, so the entry was briefly
 		// durable.
-		name: "an acknowledgement leaves when the entry is replaced",
+		name: "a replaced entry may be acknowledged only if it was written to disk",
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1)
@@ -92,7 +92,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "a disk gives back its log",
+		name: "a restart recovers every durable entry",
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1)
@@ -113,7 +113,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Recovered, n3},
 	},
 	{
-		name: "a disk gives back any log at all",
+		name: "a server with durable entries does not restart with an empty log",
 		good: func(s *script) {
 			s.bootstrap()
 			s.crashes(n3)
@@ -126,7 +126,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Restarted, n3},
 	},
 	{
-		name: "a disk gives back as much as it says",
+		name: "a restart recovers entries through the last index that it reports",
 		good: func(s *script) {
 			s.bootstrap()
 			s.crashes(n3)
@@ -145,7 +145,7 @@ var diskCases = []twinCase{
 	},
 	{
 		// Exemption: the server crashed before it was notified of the sync.
-		name: "a disk gives back more than its server knew",
+		name: "a restart may recover an entry that was written but not yet reported as durable",
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1)
@@ -172,7 +172,7 @@ var diskCases = []twinCase{
 	{
 		// If a write that replaces entries is pending at a crash, the disk may keep the old entries
 		// or lose them. Neither is a violation.
-		name: "a disk gives back a log that was replaced",
+		name: "a restart may lose a durable entry only if a pending write replaces it",
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1, n3)
@@ -193,7 +193,7 @@ var diskCases = []twinCase{
 	},
 	{
 		// The first of two writes is durable. The second contains no entries.
-		name: "a disk gives back what one of two writes made durable",
+		name: "a restart recovers a durable write even if the next write was pending",
 		good: func(s *script) {
 			s.bootstrap()
 			s.crashesBetweenWrites()
@@ -211,7 +211,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Recovered, n3},
 	},
 	{
-		name: "what a crash has lost does not come back",
+		name: "a vote lost in a crash does not reappear at a later restart",
 		good: func(s *script) { s.bootstrap(); s.losesVote(); s.restartsFrom(n3, 1, n1, 1); s.recovers(n3, 1, 1, "") },
 		bad:  func(s *script) { s.bootstrap(); s.losesVote(); s.restartsFrom(n3, 2, n2, 1); s.recovers(n3, 1, 1, "") },
 
@@ -220,7 +220,7 @@ var diskCases = []twinCase{
 	},
 	{
 		// The on-disk log of n3 is unknown, so it may contain the entry that n1 commits.
-		name: "of a log with a gap, what is durable is not judged",
+		name: "a log with a gap is not checked for durability",
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1, n3)
@@ -239,7 +239,7 @@ var diskCases = []twinCase{
 		first: site{LogMatching, record.Appended, n3},
 	},
 	{
-		name: "a disk gives back its term",
+		name: "a restart recovers the durable currentTerm",
 		good: func(s *script) {
 			s.bootstrap()
 			s.follows(n3, 2)
@@ -260,7 +260,7 @@ var diskCases = []twinCase{
 	},
 	{
 		// Exemption: the vote of term 2 became durable, although n3 was not notified.
-		name: "a disk gives back its vote",
+		name: "a restart recovers the durable votedFor",
 		good: func(s *script) {
 			s.bootstrap()
 			s.entersTerm(n3, 2, raft.None)
@@ -280,7 +280,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Restarted, n3},
 	},
 	{
-		name: "a disk tells of the vote that was written",
+		name: "a disk sync reports the vote that was written",
 		good: func(s *script) { s.bootstrap(); s.entersTerm(n3, 2, n2) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -293,7 +293,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Persisted, n3},
 	},
 	{
-		name: "a disk tells of the entry that was written",
+		name: "a disk sync reports the index of the last entry written",
 		good: func(s *script) { s.bootstrap(); s.persistsEntry(2, 1, "x", n1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -314,7 +314,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Persisted, n1},
 	},
 	{
-		name: "what is written is the end of the log",
+		name: "a write does not extend beyond the end of the log",
 		good: func(s *script) { s.bootstrap(); s.appends(n1, 2, 1, "x"); s.writesEntries(n1, 2, 1) },
 		bad:  func(s *script) { s.bootstrap(); s.appends(n1, 2, 1, "x"); s.writesEntries(n1, 2, 2) },
 
@@ -322,7 +322,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Written, n1},
 	},
 	{
-		name: "what is written follows on what was",
+		name: "a write leaves no gap in the log on disk",
 		good: func(s *script) {
 			s.bootstrap()
 			s.appendAll(2, 1, "x", n1)
@@ -339,7 +339,7 @@ var diskCases = []twinCase{
 		first: site{Durability, record.Written, n1},
 	},
 	{
-		name: "the term does not fall in a life",
+		name: "currentTerm never decreases between restarts",
 		good: func(s *script) {
 			s.bootstrap()
 			s.follows(n3, 2)
@@ -354,7 +354,7 @@ var diskCases = []twinCase{
 		first: site{Monotonic, record.BecameFollower, n3},
 	},
 	{
-		name: "the commit index does not fall in a life",
+		name: "commitIndex never decreases between restarts",
 		good: func(s *script) {
 			s.bootstrap()
 			s.crashes(n1)
@@ -368,7 +368,7 @@ var diskCases = []twinCase{
 		first: site{Monotonic, record.Committed, n1},
 	},
 	{
-		name: "the applied index does not fall in a life",
+		name: "lastApplied never decreases between restarts",
 		good: func(s *script) { s.bootstrapTwo(); s.applies(n1, 1, 1, "", 0); s.applies(n1, 2, 1, "x", 7) },
 		bad: func(s *script) {
 			s.bootstrapTwo()
@@ -380,7 +380,7 @@ var diskCases = []twinCase{
 		first: site{Monotonic, record.Applied, n1},
 	},
 	{
-		name: "writes are numbered in their order",
+		name: "writes have increasing sequence numbers",
 		good: func(s *script) { s.bootstrap(); s.writesVote(n1, 2, n2) },
 		bad:  func(s *script) { s.bootstrap(); s.disks[n1].number--; s.writesVote(n1, 2, n2) },
 
@@ -388,7 +388,7 @@ var diskCases = []twinCase{
 		first: site{Monotonic, record.Written, n1},
 	},
 	{
-		name: "what is durable stays so",
+		name: "the sequence number of the last durable write never decreases",
 		good: func(s *script) { s.bootstrap(); s.persists(n1) },
 		bad:  func(s *script) { s.bootstrap(); s.disks[n1].number--; s.persists(n1) },
 

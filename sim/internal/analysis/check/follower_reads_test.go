@@ -30,15 +30,15 @@ func TestFollowerReads(t *testing.T) {
 		steps steps
 		want  site
 	}{
-		{"confirmed", 0, steps{read, round, index}, site{}},
-		{"confirmed by a leader that has stepped down since", 0, steps{read, round, index, stepDown}, site{}},
-		{"confirmed before a retry", 0, steps{read, round, index, read}, site{}},
-		{"round before the read", 0, steps{round, read, index}, stale},
-		{"round after the index", 0, steps{read, index, round}, stale},
-		{"index for another follower", 0, steps{read, round, indexToN3}, stale},
-		{"under a lease", lease, steps{round, read, index, wait}, site{}},
-		{"after a lease", lease, steps{round, wait, read, index}, stale},
-		{"index before the read", lease, steps{round, index, read}, stale},
+		{"a follower may serve a read with a confirmed read index", 0, steps{read, round, index}, site{}},
+		{"a read index stays valid after the leader steps down", 0, steps{read, round, index, stepDown}, site{}},
+		{"a read index stays valid when the client retries", 0, steps{read, round, index, read}, site{}},
+		{"heartbeats that precede a read do not confirm it", 0, steps{round, read, index}, stale},
+		{"a leader confirms its leadership before it sends a read index", 0, steps{read, index, round}, stale},
+		{"a follower cannot use another follower's read index", 0, steps{read, round, indexToN3}, stale},
+		{"a read index sent under a lease needs no confirmation", lease, steps{round, read, index, wait}, site{}},
+		{"a read index sent after the lease needs confirmation", lease, steps{round, wait, read, index}, stale},
+		{"a follower cannot use a read index that precedes the read", lease, steps{round, index, read}, stale},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			records := build(func(s *script) {

@@ -42,7 +42,7 @@ func (s *script) crashesHoldingRequest() {
 // heldCases covers messages that are waiting for a disk sync when their server crashes.
 var heldCases = []twinCase{
 	{
-		name: "an acknowledgement that waits dies with its server; who is asked again makes another",
+		name: "an acknowledgment that was queued at a crash is sent only in response to a new request",
 		good: func(s *script) {
 			s.crashesHoldingAck()
 			s.receivesAppend(n3, n1, 1, 2, 1)
@@ -54,7 +54,7 @@ var heldCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "what is asked is answered once, and what waits from before is no answer",
+		name: "a request for other entries does not revive an acknowledgment lost in a crash",
 		good: func(s *script) {
 			s.crashesHoldingAck()
 			s.receivesAppend(n3, n1, 1, 2, 1)
@@ -72,7 +72,7 @@ var heldCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "what waits in this life leaves when it may, though an earlier one held the same",
+		name: "an acknowledgment lost in a crash may be sent after a sync only if it was queued again",
 		good: func(s *script) {
 			s.crashesHoldingAck()
 			s.receivesAppend(n3, n1, 1, 2, 1)
@@ -90,7 +90,7 @@ var heldCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "who makes an acknowledgement again makes all that promised the same",
+		name: "queuing an acknowledgment again allows all of its duplicates that were lost in a crash",
 		good: func(s *script) {
 			s.crashesHoldingAcks(2)
 			s.receivesAppend(n3, n1, 1, 2, 1)
@@ -107,7 +107,7 @@ var heldCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "a request for votes that waits dies with its server",
+		name: "a RequestVote that was queued at a crash is sent only if the election starts again",
 		good: func(s *script) {
 			s.crashesHoldingRequest()
 			s.restartsFrom(n2, 1, n1, 1)

@@ -50,7 +50,7 @@ var messageCases = []twinCase{
 	},
 	{
 		// Exemption: a vote that was never sent may be forgotten.
-		name: "a server votes once in a term, over its lives",
+		name: "a server votes once in a term, even across restarts",
 		good: func(s *script) {
 			s.bootstrap()
 			s.follows(n3, 2)
@@ -69,7 +69,7 @@ var messageCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "a candidate has voted",
+		name: "a candidate cannot vote for another server in its term",
 		good: func(s *script) {
 			s.bootstrap()
 			s.startsElection(n2, 2)
@@ -88,7 +88,7 @@ var messageCases = []twinCase{
 		first: site{VoteOnce, record.Written, n2},
 	},
 	{
-		name: "a leader has voted",
+		name: "a former leader cannot vote for another server in the term that it won",
 		good: func(s *script) { s.bootstrap(); s.follows(n2, 2); s.entersTerm(n1, 2, n2); s.sendsVote(n1, n2, 2) },
 		bad:  func(s *script) { s.bootstrap(); s.checksQuorum(); s.entersTerm(n1, 1, n2); s.sendsVote(n1, n2, 1) },
 
@@ -109,7 +109,7 @@ var messageCases = []twinCase{
 		first: site{VoteOnce, record.Written, n3},
 	},
 	{
-		name: "a vote goes to no shorter log",
+		name: "a server grants no vote to a candidate with a shorter log",
 		good: func(s *script) { s.bootstrap(); s.startsElection(n2, 2); s.exchangesVote(n3, n2, 2, 1, 1) },
 		bad:  func(s *script) { s.bootstrapTwo(); s.startsElection(n2, 2); s.exchangesVote(n1, n2, 2, 1, 1) },
 
@@ -117,7 +117,7 @@ var messageCases = []twinCase{
 		first: site{VoteUpToDate, record.Sent, n1},
 	},
 	{
-		name: "a vote goes to no log of an earlier term, however long",
+		name: "a server grants no vote to a candidate with a longer log but an earlier last term",
 		good: func(s *script) { s.bootstrapTwo(); s.startsElection(n3, 2); s.exchangesVote(n1, n3, 2, 2, 1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -132,7 +132,7 @@ var messageCases = []twinCase{
 	{
 		// Exemption: while the vote was waiting for a disk sync, other servers elected n2, which
 		// then sent entries. Likewise, a server need not compare logs again when it repeats a vote.
-		name: "a log may grow between a vote and its leaving",
+		name: "a voter's log may grow while its vote waits for a disk sync",
 		good: func(s *script) {
 			s.bootstrap()
 			s.startsElection(n2, 2)
@@ -150,7 +150,7 @@ var messageCases = []twinCase{
 	},
 	{
 		// Exemption: the second vote was also granted before the log grew.
-		name: "two held votes leave late",
+		name: "a voter's log may grow while two of its votes wait for a disk sync",
 		good: func(s *script) { s.bootstrap(); s.logGrowsAfterTwoVotes(s.holdsVote) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -160,7 +160,7 @@ var messageCases = []twinCase{
 		first: site{VoteUpToDate, record.Sent, n3},
 	},
 	{
-		name: "half is no majority",
+		name: "half of the votes do not elect a leader",
 		good: func(s *script) { s.starts(n1, n2, n3, n4); s.winsElection(n1, 1, 0, 0, n2, n4) },
 		bad:  func(s *script) { s.starts(n1, n2, n3, n4); s.winsElection(n1, 1, 0, 0, n2) },
 
@@ -168,7 +168,7 @@ var messageCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
-		name: "a leader has the votes of a majority",
+		name: "duplicate votes do not count toward a majority",
 		good: func(s *script) { s.starts(n1, n2, n3, n4, n5); s.winsElection(n1, 1, 0, 0, n2, n3) },
 		bad: func(s *script) {
 			s.starts(n1, n2, n3, n4, n5)
@@ -197,7 +197,7 @@ var messageCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
-		name: "votes of an earlier term elect nobody",
+		name: "votes of an earlier term do not count toward a majority",
 		good: func(s *script) {
 			s.starts(n1, n2, n3)
 			s.startsElection(n1, 1)
@@ -219,7 +219,7 @@ var messageCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
-		name: "votes of an earlier life elect nobody",
+		name: "votes received before a restart do not count toward a majority",
 		good: func(s *script) {
 			s.starts(n1, n2, n3)
 			s.startsElection(n1, 1)
@@ -238,7 +238,7 @@ var messageCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
-		name: "entries of an earlier term commit only with one of the own",
+		name: "a leader commits entries of earlier terms only with an entry of its current term",
 		good: func(s *script) { s.secondTerm(); s.persistsEntry(3, 2, "", n2, n3); s.commits(3, n2) },
 		bad:  func(s *script) { s.secondTerm(); s.commits(2, n2) },
 
@@ -246,7 +246,7 @@ var messageCases = []twinCase{
 		first: site{CommitOwnTerm, record.Committed, n2},
 	},
 	{
-		name: "a leader counts itself when its disk holds the entry",
+		name: "a leader counts itself toward a commit only after it persists the entry",
 		good: func(s *script) { s.bootstrap(); s.persistsEntry(2, 1, "x", n1, n2); s.commits(2, n1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -260,7 +260,7 @@ var messageCases = []twinCase{
 	},
 	{
 		// Exemption: n3 persisted the entry, so it counts even though it has since crashed.
-		name: "who held an entry on disk counts",
+		name: "a crashed follower counts toward a commit only if it persisted the entry",
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1, n3)
@@ -279,7 +279,7 @@ var messageCases = []twinCase{
 		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
-		name: "a follower commits what its leader has committed",
+		name: "a follower does not commit beyond leaderCommit",
 		good: func(s *script) { s.bootstrapTwo(); s.receivesAppend(n2, n1, 0, 1, 1); s.commits(1, n2) },
 		bad:  func(s *script) { s.bootstrapTwo(); s.receivesAppend(n2, n1, 0, 1, 0); s.commits(1, n2) },
 
@@ -287,7 +287,7 @@ var messageCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n2},
 	},
 	{
-		name: "a request that begins beyond the end of the log verifies nothing",
+		name: "a follower commits nothing from an AppendEntries whose prevLogIndex is beyond its log",
 		good: func(s *script) { s.bootstrapTwo(); s.receivesAppend(n3, n1, 2, 2, 2); s.commits(2, n3) },
 		bad:  func(s *script) { s.bootstrapTwo(); s.receivesAppend(n3, n1, 3, 3, 2); s.commits(2, n3) },
 
@@ -295,7 +295,7 @@ var messageCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name: "a follower commits what its leader has verified",
+		name: "a follower commits only entries that are known to match the leader's log",
 		good: func(s *script) { s.bootstrapTwo(); s.receivesAppend(n3, n1, 1, 2, 2); s.commits(2, n3) },
 		bad:  func(s *script) { s.bootstrapTwo(); s.receivesAppend(n3, n1, 1, 1, 2); s.commits(2, n3) },
 
@@ -303,7 +303,7 @@ var messageCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name: "a follower heeds the leader of its term",
+		name: "a follower uses only the leaderCommit of its current term",
 		good: func(s *script) {
 			s.bootstrapTwo()
 			s.entersTerm(n3, 2, raft.None)
@@ -321,7 +321,7 @@ var messageCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name: "what a follower attests stands in the leader's log",
+		name: "a follower acknowledges only entries that are in the leader's log",
 		good: func(s *script) { s.bootstrapTwo(); s.acknowledges(n3, n1, 1, 2, 1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -338,7 +338,7 @@ var messageCases = []twinCase{
 	},
 	{
 		// Exemption: the leader has stepped down, and its log may have been overwritten since.
-		name: "what a follower takes in stands in the leader's log",
+		name: "a follower appends only entries that are in the current leader's log",
 		good: func(s *script) {
 			s.bootstrap()
 			s.follows(n2, 2)
@@ -352,7 +352,7 @@ var messageCases = []twinCase{
 		first: site{AppendAgrees, record.Appended, n3},
 	},
 	{
-		name: "a follower drops nothing that the leader holds",
+		name: "a follower deletes only entries that conflict with the leader's log",
 		good: func(s *script) {
 			s.starts(n4, n5)
 			s.bootstrap()
@@ -377,7 +377,7 @@ var messageCases = []twinCase{
 		// committed an entry that n3 lacks. That is not a violation, because the commit is in a
 		// higher term. But n3 cannot commit anything, because every majority includes a server in
 		// term 5.
-		name: "a leader of a lower term is elected late",
+		name: "a leader elected after the leader of a later term cannot commit",
 		good: func(s *script) { s.lateElection(); s.leads(n3, 4); s.persistsEntry(1, 4, "", n3) },
 		bad: func(s *script) {
 			s.lateElection()

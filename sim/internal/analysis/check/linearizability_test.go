@@ -51,7 +51,7 @@ var histories = []struct {
 	returnedAt uint64
 }{
 	{
-		name: "stale read",
+		name: "a get does not return a value after its delete has completed",
 		good: []record.Operation{
 			from(1, 1, 2, put("x", ok)), from(1, 3, 6, remove(ok)), from(2, 4, 5, get("x")),
 		},
@@ -61,25 +61,25 @@ var histories = []struct {
 		returnedAt: 6,
 	},
 	{
-		name:       "lost update",
+		name:       "a get sees a completed put",
 		good:       []record.Operation{from(1, 1, 2, put("x", ok)), from(1, 3, 4, get("x"))},
 		bad:        []record.Operation{from(1, 1, 2, put("x", ok)), from(1, 3, 4, getNone())},
 		returnedAt: 4,
 	},
 	{
-		name:       "two puts succeed",
+		name:       "only one of two concurrent puts creates a key",
 		good:       []record.Operation{from(1, 1, 3, put("x", exists)), from(2, 2, 4, put("y", ok))},
 		bad:        []record.Operation{from(1, 1, 3, put("x", ok)), from(2, 2, 4, put("y", ok))},
 		returnedAt: 4,
 	},
 	{
-		name:       "a delete misses what is there",
+		name:       "a delete finds a key that a completed put has created",
 		good:       []record.Operation{from(1, 1, 2, put("x", ok)), from(2, 3, 4, remove(ok))},
 		bad:        []record.Operation{from(1, 1, 2, put("x", ok)), from(2, 3, 4, remove(missing))},
 		returnedAt: 4,
 	},
 	{
-		name: "a put whose outcome nobody knows",
+		name: "a put with an unknown outcome may take effect late, but is never undone",
 		good: []record.Operation{
 			from(1, 1, 2, put("x", unknown)), from(2, 3, 4, getNone()), from(2, 5, 6, get("x")),
 		},
@@ -89,19 +89,19 @@ var histories = []struct {
 		returnedAt: 6,
 	},
 	{
-		name:       "a put that was refused",
+		name:       "a rejected put has no effect",
 		good:       []record.Operation{from(1, 1, 0, put("x", 0)), from(2, 3, 4, get("x"))},
 		bad:        []record.Operation{from(1, 1, 2, put("x", record.Rejected)), from(2, 3, 4, get("x"))},
 		returnedAt: 4,
 	},
 	{
-		name:       "a put is read before it is made",
+		name:       "a get does not see a put that is invoked after the get returns",
 		good:       []record.Operation{from(1, 1, 3, get("x")), from(2, 2, 4, put("x", ok))},
 		bad:        []record.Operation{from(1, 1, 2, get("x")), from(2, 3, 4, put("x", ok))},
 		returnedAt: 2,
 	},
 	{
-		name: "too many to name",
+		name: "a get returns no unwritten value, however many requests are pending",
 		good: []record.Operation{
 			from(1, 1, 0, put("x", 0)), from(2, 2, 0, put("y", 0)), from(3, 3, 0, remove(0)),
 			from(4, 4, 0, put("z", 0)), from(5, 5, 0, remove(0)), from(6, 6, 7, get("z")),

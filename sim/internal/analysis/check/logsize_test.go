@@ -53,7 +53,7 @@ var dueSnapshotCases = []twinCase{
 	overdue("an installed snapshot postpones the next", n2,
 		func(s *script) { s.installs(n2, n1, noOpsThrough(10), true); s.advances(n2, 11, 15) },
 		func(s *script) { s.installs(n2, n1, noOpsThrough(10), true); s.advances(n2, 11, 16) }),
-	overdue("a snapshot waits for an older file after an installed one", n2,
+	overdue("a snapshot may wait for an older snapshot's file, even after InstallSnapshot", n2,
 		func(s *script) { s.n2TakesAndInstalls(); s.advances(n2, 11, 16) },
 		func(s *script) {
 			s.n2TakesAndInstalls()
@@ -66,7 +66,7 @@ var dueSnapshotCases = []twinCase{
 	overdue("a stalled store takes no snapshot", n2,
 		func(s *script) { s.advances(n2, 2, 3); s.commits(4, n2); s.commits(5, n2); s.commits(6, n2) },
 		func(s *script) { s.advances(n2, 2, 6) }),
-	overdue("a server that has joined first needs a configuration", n4,
+	overdue("a new server need not take a snapshot until it has a configuration", n4,
 		func(s *script) { s.n4Joins(); s.advances(n4, 1, 20) },
 		func(s *script) { s.n4Joins(); s.installs(n4, n1, noOpsThrough(10), true); s.advances(n4, 11, 16) }),
 }

@@ -8,7 +8,7 @@ import (
 // membershipCases covers membership changes (thesis §4).
 var membershipCases = []twinCase{
 	{
-		name: "those who vote elect, and not all there are",
+		name: "only voters count toward an election",
 		good: func(s *script) { s.bootstrap(); s.starts(n4, n5); s.winsElection(n2, 2, 1, 1, n1) },
 		bad:  func(s *script) { s.bootstrap(); s.starts(n4, n5); s.winsElection(n2, 2, 1, 1, n4, n5) },
 
@@ -16,7 +16,7 @@ var membershipCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n2},
 	},
 	{
-		name: "those who vote have on disk what is committed",
+		name: "servers outside the configuration do not count toward a commit",
 		good: func(s *script) { s.bootstrap(); s.starts(n4, n5); s.persistsEntry(2, 1, "x", n1, n2); s.commits(2, n1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -29,7 +29,7 @@ var membershipCases = []twinCase{
 		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
-		name: "who learns does not vote",
+		name: "a learner does not count toward a commit",
 		good: func(s *script) { s.bootstrap(); s.reconfigures(learners, n1, n2); s.commits(2, n1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -42,7 +42,7 @@ var membershipCases = []twinCase{
 		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
-		name: "on the way to others, the old voters decide too",
+		name: "a joint commit needs a majority of the old voters",
 		good: func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1, n2, n4, n5); s.commits(2, n1) },
 		bad:  func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1, n4, n5); s.commits(2, n1) },
 
@@ -50,7 +50,7 @@ var membershipCases = []twinCase{
 		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
-		name: "and the new ones",
+		name: "a joint commit needs a majority of the new voters",
 		good: func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1, n2, n4, n5); s.commits(2, n1) },
 		bad:  func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1, n2, n3); s.commits(2, n1) },
 
@@ -58,7 +58,7 @@ var membershipCases = []twinCase{
 		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
-		name: "a configuration counts for who has it, committed or not",
+		name: "a server uses the latest configuration in its log, committed or not",
 		good: func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1); s.winsElection(n2, 2, 1, 1, n3) },
 		bad:  func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1, n2); s.winsElection(n2, 2, 2, 1, n3) },
 
@@ -66,7 +66,7 @@ var membershipCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n2},
 	},
 	{
-		name: "a configuration that is dropped counts no more",
+		name: "a server falls back to the previous configuration when the latest is truncated",
 		good: func(s *script) {
 			s.bootstrapSpares()
 			s.reconfigures(joint, n1, n2)
@@ -79,7 +79,7 @@ var membershipCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n2},
 	},
 	{
-		name: "a snapshot's configuration counts",
+		name: "a server uses the configuration of an installed snapshot",
 		good: func(s *script) { s.movesCluster(); s.winsElection(n4, 2, 3, 1, n5) },
 		bad:  func(s *script) { s.movesCluster(); s.winsElection(n4, 2, 3, 1, n2, n3) },
 
@@ -87,7 +87,7 @@ var membershipCases = []twinCase{
 		first: site{ElectedByMajority, record.BecameLeader, n4},
 	},
 	{
-		name: "a change waits until the leader has committed something of its own",
+		name: "a membership change waits until the leader has committed an entry of its term",
 		good: func(s *script) {
 			s.bootstrapSpares()
 			s.winsElection(n2, 2, 1, 1, n3)
@@ -105,7 +105,7 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.Written, n2},
 	},
 	{
-		name: "a change waits for the one before",
+		name: "a leader appends a configuration only after the previous one is committed",
 		good: func(s *script) {
 			s.bootstrapSpares()
 			s.reconfigures(joint, n1, n2, n5)
@@ -124,7 +124,7 @@ var membershipCases = []twinCase{
 	{
 		// Exemption: one step commits the joint configuration and appends the next one, but the
 		// Committed record comes after the append.
-		name: "a change follows in the step that ends the one before",
+		name: "a leader may append the new configuration in the step that commits the joint one",
 		good: func(s *script) {
 			s.bootstrapSpares()
 			s.reconfigures(joint, n1, n2, n5)
@@ -144,7 +144,7 @@ var membershipCases = []twinCase{
 	},
 	{
 		// Adding or removing one server is safe without joint consensus (§4.1).
-		name: "a change of several voters goes by way of both",
+		name: "changing several voters needs joint consensus",
 		good: func(s *script) { s.bootstrapSpares(); s.reconfigures(raft.Membership{Voters: raft.Servers(4)}, n1) },
 		bad:  func(s *script) { s.bootstrapSpares(); s.reconfigures(moved, n1) },
 
@@ -152,7 +152,7 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
-		name: "a change ends as it was begun",
+		name: "joint consensus ends with the new voters of the joint configuration",
 		good: func(s *script) {
 			s.bootstrapSpares()
 			s.reconfigures(joint, n1, n2, n5)
@@ -169,7 +169,7 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
-		name: "a change leads to whom it was asked for",
+		name: "a membership change leads to the requested configuration",
 		good: func(s *script) { s.bootstrapSpares(); s.requestsChange(n1, moved); s.reconfigures(joint, n1) },
 		bad:  func(s *script) { s.bootstrapSpares(); s.requestsChange(n1, learners); s.reconfigures(joint, n1) },
 
@@ -177,10 +177,10 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.Written, n1},
 	},
 	invalidChange("no voters", raft.Membership{Learners: raft.Servers(3)}),
-	invalidChange("a voter that learns", raft.Membership{Voters: raft.Servers(3), Learners: raft.SetOf(n2)}),
+	invalidChange("a voter that is also a learner", raft.Membership{Voters: raft.Servers(3), Learners: raft.SetOf(n2)}),
 	invalidChange("outgoing voters", joint),
 	{
-		name: "who joins catches up before it votes",
+		name: "a new server catches up before it becomes a voter",
 		good: func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1) },
 		bad: func(s *script) {
 			s.bootstrap()
@@ -193,7 +193,7 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
-		name: "a leader commits what it steps down for",
+		name: "a removed leader commits the new configuration before it steps down",
 		good: func(s *script) { s.removesLeader(); s.commits(3, n1); s.follows(n1, 1) },
 		bad:  func(s *script) { s.removesLeader(); s.follows(n1, 1); s.commits(3, n1) },
 
@@ -201,7 +201,7 @@ var membershipCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n1},
 	},
 	{
-		name: "who leaves leads until that is committed, and no longer",
+		name: "a removed leader appends entries only until its removal is committed",
 		good: func(s *script) { s.removesLeader(); s.persistsEntry(4, 1, "x", n1); s.commits(3, n1) },
 		bad:  func(s *script) { s.removesLeader(); s.commits(3, n1); s.persistsEntry(4, 1, "x", n1) },
 
@@ -211,7 +211,7 @@ var membershipCases = []twinCase{
 	{
 		// Exemption: no other server may have the new configuration yet, so n1 may be the only one
 		// that can be elected (§4.2.2).
-		name: "who has left stands until that is committed, and no longer",
+		name: "a removed server may start an election only until its removal is committed",
 		good: func(s *script) { s.removesLeader(); s.startsElection(n1, 2) },
 		bad:  func(s *script) { s.removesLeader(); s.commits(3, n1); s.startsElection(n1, 2) },
 
@@ -219,7 +219,7 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.BecameCandidate, n1},
 	},
 	{
-		name: "who learns does not ask for votes",
+		name: "a learner does not start a pre-vote unprompted",
 		good: func(s *script) { s.bootstrapSpares(); s.reconfigures(learners, n1, n2, n4); s.startsPreVote(n2) },
 		bad:  func(s *script) { s.bootstrapSpares(); s.reconfigures(learners, n1, n2, n4); s.startsPreVote(n4) },
 
@@ -229,7 +229,7 @@ var membershipCases = []twinCase{
 	{
 		// Exemption: another server's configuration may list the learner as a voter. In that case,
 		// every candidate may need the learner's vote to win.
-		name: "who learns stands if it has to refuse a vote, and not if it has none to give",
+		name: "a learner may campaign only after a vote request from a less up-to-date candidate",
 		good: func(s *script) { s.learnerAhead(); s.requestsVote(n2, n4, 2, 1); s.startsPreVote(n4) },
 		bad:  func(s *script) { s.learnerAhead(); s.requestsVote(n2, n4, 3, 1); s.startsPreVote(n4) },
 
@@ -237,7 +237,7 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.BecamePreCandidate, n4},
 	},
 	{
-		name: "that is good for one election",
+		name: "a learner may campaign only once for each vote request that it must reject",
 		good: func(s *script) { s.learnerTriesOnce(); s.requestsVote(n2, n4, 2, 1); s.timesOutAndPreVotes(n4) },
 		bad:  func(s *script) { s.learnerTriesOnce(); s.timesOutAndPreVotes(n4) },
 
@@ -245,7 +245,7 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.BecamePreCandidate, n4},
 	},
 	{
-		name: "that is over when it hears of a leader",
+		name: "a learner must not campaign once it hears from a leader",
 		good: func(s *script) { s.learnerAhead(); s.requestsVote(n2, n4, 2, 1); s.startsPreVote(n4) },
 		bad: func(s *script) {
 			s.learnerAhead()
@@ -258,7 +258,7 @@ var membershipCases = []twinCase{
 		first: site{ChangeInTurn, record.BecamePreCandidate, n4},
 	},
 	{
-		name: "who has left need not agree, and who has joined must",
+		name: "added servers must converge, but removed servers need not",
 		good: func(s *script) { s.movesCluster(); s.catchUp(n5); s.settles() },
 		bad:  func(s *script) { s.movesCluster(); s.settles() },
 

@@ -30,7 +30,7 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 		steps func(*script)
 	}{
 		{
-			"a key that was put", []string{"get a", "put a=1"},
+			"the message names the put that created the key", []string{"get a", "put a=1"},
 			func(s *script) {
 				s.commitsRequest(1, 1, record.Put, "b", "0", 2)
 				s.commitsRequest(1, 2, record.Put, "a", "1", 3)
@@ -39,7 +39,7 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 			},
 		},
 		{
-			"a key that was deleted", []string{"delete a"},
+			"the message names the delete that removed the key", []string{"delete a"},
 			func(s *script) {
 				s.commitsRequest(1, 1, record.Put, "a", "1", 2)
 				s.commitsRequest(1, 2, record.Delete, "a", "", 3)
@@ -49,14 +49,14 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 			},
 		},
 		{
-			"a key that was never there", []string{"delete a"},
+			"the message names only the request if its key never existed", []string{"delete a"},
 			func(s *script) {
 				gone := s.commitsRequest(2, 1, record.Delete, "a", "", 2)
 				s.answers(2, 1, 2, gone, record.OK, "")
 			},
 		},
 		{
-			"a put that was in vain", []string{"put a=3", "put a=1"},
+			"the message names the successful put, not a later failed one", []string{"put a=3", "put a=1"},
 			func(s *script) {
 				s.commitsRequest(1, 1, record.Put, "a", "1", 2)
 				s.commitsRequest(2, 1, record.Put, "a", "2", 3)
@@ -65,7 +65,7 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 			},
 		},
 		{
-			"an answer that is repeated", []string{"put k=y", "put k=z"},
+			"the message for a retry names the put that preceded its first execution", []string{"put k=y", "put k=z"},
 			func(s *script) {
 				s.opensSession(1, 1, 2)
 				s.invokes(1, 2, "y", "k", 2, 1)
@@ -77,7 +77,7 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 			},
 		},
 		{
-			"what is not printable", []string{`a\n=` + strings.Repeat("1", 37) + "..."},
+			"the message escapes keys and truncates long values", []string{`a\n=` + strings.Repeat("1", 37) + "..."},
 			func(s *script) {
 				put := s.commitsRequest(1, 1, record.Put, "a\n", strings.Repeat("1", maxValueLen+1), 2)
 				s.answers(1, 1, 2, put, record.KeyExists, "")

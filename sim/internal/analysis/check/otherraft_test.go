@@ -177,7 +177,7 @@ var conventionCases = []twinCase{
 		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
-		name:  "empty probes must move backward",
+		name:  "a leader that probes with empty AppendEntries must decrease prevLogIndex",
 		good:  func(s *script) { s.probesEmpty(1) },
 		bad:   func(s *script) { s.probesEmpty(0) },
 		fails: SetOf(AppendGoesOn),

@@ -90,10 +90,10 @@ func TestPaxosVerdicts(t *testing.T) {
 		{"in a ballot, one value is proposed for a slot", AppendAgrees,
 			func(s *script) { s.acceptsValue(n2, 1, 101, 101, "x") },
 			func(s *script) { s.acceptsValue(n2, 1, 101, 101, "y") }},
-		{"it is proposed by the leader", AppendAgrees,
+		{"an acceptor accepts only values that the ballot's leader has proposed", AppendAgrees,
 			func(s *script) { s.acceptsValue(n2, 1, 101, 101, "x") },
 			func(s *script) { s.acceptsValue(n2, 2, 101, 101, "y") }},
-		{"a leader adopts what those have accepted that promise its ballot", LeaderCompleteness,
+		{"a leader adopts the values that its phase 1 quorum has accepted", LeaderCompleteness,
 			func(s *script) {
 				s.promisesTo(n1, n3, 203)
 				s.leads(n3, 203)
@@ -104,13 +104,13 @@ func TestPaxosVerdicts(t *testing.T) {
 				s.leads(n3, 203)
 				s.acceptsValue(n3, 1, 203, 203, "y")
 			}},
-		{"what nobody of them has accepted binds no leader", LeaderCompleteness,
+		{"a leader may propose any value if its phase 1 quorum has accepted none", LeaderCompleteness,
 			func(s *script) {
 				s.promisesTo(n2, n3, 203)
 				s.leads(n3, 203)
 				s.acceptsValue(n3, 1, 203, 203, "y")
 			}, nil},
-		{"a value of a lower ballot comes from one that has accepted it", LeaderCompleteness,
+		{"a leader adopts a lower ballot's value only if it was accepted for that slot", LeaderCompleteness,
 			func(s *script) {
 				s.promisesTo(n1, n3, 203)
 				s.leads(n3, 203)
@@ -123,7 +123,7 @@ func TestPaxosVerdicts(t *testing.T) {
 				s.acceptsValue(n3, 1, 203, 101, "x")
 				s.acceptsValue(n3, 2, 203, 101, "x")
 			}},
-		{"a slot that is lost twice may have been accepted in another ballot in between", Durability,
+		{"a second report of lost slots may have a lower ballot, but not fewer slots", Durability,
 			func(s *script) {
 				s.corrupts(n1)
 				s.reportsLog(record.LogLost, n1, 1, 203)
@@ -134,17 +134,17 @@ func TestPaxosVerdicts(t *testing.T) {
 				s.reportsLog(record.LogLost, n1, 2, 203)
 				s.reportsLog(record.LogLost, n1, 1, 202)
 			}},
-		{"a leader proposes a configuration when a value of its own is chosen", ChangeInTurn,
+		{"a leader proposes a configuration only after a value of its ballot is chosen", ChangeInTurn,
 			func(s *script) { s.choosesSlot1(); s.proposesConfiguration(n1, 2, 101, two) },
 			func(s *script) { s.proposesConfiguration(n1, 2, 101, two) }},
-		{"and when the last configuration is", ChangeInTurn,
+		{"a leader proposes a configuration only after the previous one is chosen", ChangeInTurn,
 			func(s *script) { s.choosesSlot1(); s.proposesConfiguration(n1, 2, 101, two) },
 			func(s *script) {
 				s.choosesSlot1()
 				s.proposesConfiguration(n1, 2, 101, two)
 				s.proposesConfiguration(n1, 3, 101, raft.Membership{Voters: raft.SetOf(n1)})
 			}},
-		{"a new voter has accepted what the leader began with", ChangeInTurn,
+		{"a new server accepts the leader's initial slots before it becomes a voter", ChangeInTurn,
 			func(s *script) {
 				s.starts(n4)
 				s.choosesSlot1()
@@ -172,7 +172,7 @@ func TestPaxosVerdicts(t *testing.T) {
 				s.chooses(n1, 3, 101, 101, "y")
 			},
 			func(s *script) { s.choosesSlot1(); s.addsFourthVoter(); s.chooses(n1, 3, 101, 101, "y") }},
-		{"an acceptance leaves when the disk holds it", Durability,
+		{"an acceptor persists a value before it acknowledges it", Durability,
 			func(s *script) {
 				s.acceptsValue(n2, 1, 101, 101, "x")
 				s.syncsSlots(n2, 1)
@@ -182,7 +182,7 @@ func TestPaxosVerdicts(t *testing.T) {
 				s.acceptsValue(n2, 1, 101, 101, "x")
 				s.put(accepted(n2))
 			}},
-		{"nobody accepts a value in a lower ballot than it has promised", Monotonic,
+		{"an acceptor accepts no value in a lower ballot than it has promised", Monotonic,
 			func(s *script) { s.acceptsValue(n2, 1, 101, 101, "x") },
 			func(s *script) {
 				s.follows(n2, 203)
@@ -243,20 +243,20 @@ func TestWhoCanPromiseWithADamagedDisk(t *testing.T) {
 		steps func(*script)
 		want  Status
 	}{
-		{"n1 knows what is chosen in the slots that n2 has lost", func(s *script) {
+		{"progress is required if a candidate knows the chosen values of a voter's lost slots", func(s *script) {
 			s.losesSlots(n2, 1)
 			s.losesSlots(n3, 2)
 		}, Violated},
-		{"nobody does", func(s *script) {
+		{"progress is not required if no server knows the chosen values of the lost slots", func(s *script) {
 			s.losesSlots(n2, 2)
 			s.losesSlots(n3, 2)
 		}, Excused},
-		{"n1 has forgotten it", func(s *script) {
+		{"progress is not required if a restart erases the only record that a lost slot was chosen", func(s *script) {
 			s.losesSlots(n2, 1)
 			s.losesSlots(n3, 2)
 			s.crashesAndRestarts(n1)
 		}, Excused},
-		{"but n3 has a snapshot of it", func(s *script) {
+		{"progress is required if a snapshot covers a voter's lost slots", func(s *script) {
 			s.losesSlots(n2, 1)
 			s.losesSlots(n3, 2)
 			s.installsDurably(n3, n1, snapshot{index: 1, term: 101}, false)

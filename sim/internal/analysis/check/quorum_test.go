@@ -21,7 +21,7 @@ func everyTimeout() (heartbeats [raft.MaxServers + 1]uint64) {
 
 var quorumCases = []twinCase{
 	{
-		name: "a leader that no majority answers steps down",
+		name: "a leader steps down without responses from a majority",
 		good: func(s *script) {
 			s.bootstrap()
 			s.unansweredBeats(2 * timeoutBeats)
@@ -34,7 +34,7 @@ var quorumCases = []twinCase{
 		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
-		name: "an answer to an earlier leader does not count",
+		name: "a response of an earlier term does not count toward a quorum check",
 		good: func(s *script) { s.bootstrap(); s.unansweredBeats(40); s.respondsIn(1, n2); s.unansweredBeats(40) },
 		bad:  func(s *script) { s.bootstrap(); s.unansweredBeats(40); s.respondsIn(0, n2); s.unansweredBeats(40) },
 
@@ -42,7 +42,7 @@ var quorumCases = []twinCase{
 		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
-		name: "learners are no part of a majority",
+		name: "learners do not count toward a quorum check",
 		good: func(s *script) { s.addsLearners(); s.respondsIn(1, n3, n4, n5); s.unansweredBeats(40) },
 		bad:  func(s *script) { s.addsLearners(); s.respondsIn(1, n4, n5); s.unansweredBeats(40) },
 
@@ -50,7 +50,7 @@ var quorumCases = []twinCase{
 		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
-		name: "on the way to another configuration, it takes a majority of both",
+		name: "a quorum check during joint consensus needs a majority of the old voters too",
 		good: func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1); s.respondsInRotation(n2, n4, n5) },
 		bad:  func(s *script) { s.bootstrapSpares(); s.reconfigures(joint, n1); s.respondsInRotation(n4, n5) },
 
@@ -59,7 +59,7 @@ var quorumCases = []twinCase{
 	},
 	{
 		// Exemption: the servers that responded may not be voters in the new configuration.
-		name: "a new configuration begins the count again",
+		name: "a new configuration resets the deadline for a leader without a quorum to step down",
 		good: func(s *script) {
 			s.bootstrapSpares()
 			s.unansweredBeats(40)
@@ -79,7 +79,7 @@ var quorumCases = []twinCase{
 	{
 		// Exemption: setting a clock back delays the quorum check, but not a heartbeat that is
 		// already due.
-		name: "a clock that jumps begins the count again at the next check",
+		name: "after a clock jump, a leader's deadline to step down starts at its next quorum check",
 		good: func(s *script) {
 			s.bootstrap()
 			s.clockJumps(n1)
@@ -99,7 +99,7 @@ var quorumCases = []twinCase{
 		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
-		name: "another server's clock does not matter",
+		name: "a follower's clock jump does not extend the leader's deadline to step down",
 		good: func(s *script) { s.bootstrap(); s.clockJumps(n1); s.unansweredBeats(43) },
 		bad:  func(s *script) { s.bootstrap(); s.clockJumps(n2); s.unansweredBeats(43) },
 

@@ -27,7 +27,7 @@ func (s *script) readsStale(through raft.Index) {
 // readCases covers reads that bypass the log (thesis §6.4).
 var readCases = []twinCase{
 	{
-		name:  "a deposed leader reads what it has applied",
+		name:  "a read sees every entry that was committed before the read was accepted",
 		fails: SetOf(ReadCurrent),
 		first: site{ReadCurrent, record.Answered, n1},
 		// The read was accepted before entry 2 was committed, so it need not see that entry.
@@ -47,7 +47,7 @@ var readCases = []twinCase{
 		},
 	},
 	{
-		name:  "a leader reads the initial state after a commit",
+		name:  "a read may see the initial state only before the first commit",
 		fails: SetOf(ReadCurrent),
 		first: site{ReadCurrent, record.Answered, n1},
 		good: func(s *script) {
@@ -63,7 +63,7 @@ var readCases = []twinCase{
 		},
 	},
 	{
-		name:  "a deposed leader takes a read",
+		name:  "a deposed leader serves only reads that it accepted before its successor was elected",
 		fails: SetOf(ReadCurrent),
 		first: site{ReadCurrent, record.Answered, n1},
 		// The client's retry arrives too late, but the first attempt was accepted in time.
@@ -83,7 +83,7 @@ var readCases = []twinCase{
 		},
 	},
 	{
-		name:  "a server answers what it has not taken",
+		name:  "a server serves only reads that it has accepted",
 		fails: SetOf(ReadCurrent),
 		first: site{ReadCurrent, record.Answered, n2},
 		good: func(s *script) {
@@ -101,14 +101,14 @@ var readCases = []twinCase{
 		},
 	},
 	{
-		name:  "a server that may miss writes answers what never was",
+		name:  "a stale read returns the state at the index that it reports",
 		fails: SetOf(StateMachineSafety),
 		first: site{StateMachineSafety, record.Answered, n2},
 		good:  func(s *script) { s.readsStale(1) }, // the key is still missing at index 1
 		bad:   func(s *script) { s.readsStale(2) },
 	},
 	{
-		name:  "a client hears another answer than was given",
+		name:  "a client receives the read result that the server sent",
 		fails: SetOf(Acknowledged),
 		first: site{Acknowledged, record.Returned, n1},
 		good: func(s *script) {
@@ -144,13 +144,13 @@ func TestALeaderMayRefuseForAReason(t *testing.T) {
 		before func(*script)
 		fails  bool
 	}{
-		{"it leads", raft.NotLeader, func(*script) {}, true},
-		{"nobody asked it to hand over", raft.Transferring, func(*script) {}, true},
-		{"it was asked to hand over", raft.Transferring, func(s *script) {
+		{"a leader must not deny being the leader", raft.NotLeader, func(*script) {}, true},
+		{"a leader must not cite a transfer that was never requested", raft.Transferring, func(*script) {}, true},
+		{"a leader may reject a request during a leadership transfer", raft.Transferring, func(s *script) {
 			s.put(record.Record{Kind: record.TransferAsked, Server: n1, Peer: n2, Success: true})
 		}, false},
-		{"all is committed", raft.TooManyProposals, func(*script) {}, true},
-		{"an entry is not committed", raft.TooManyProposals, func(s *script) {
+		{"the proposal limit cannot apply to a fully committed log", raft.TooManyProposals, func(*script) {}, true},
+		{"the proposal limit may apply while an entry is uncommitted", raft.TooManyProposals, func(s *script) {
 			s.appends(n1, 2, 1, "x")
 		}, false},
 	} {
@@ -192,10 +192,11 @@ func TestAWitnessPlacesReads(t *testing.T) {
 		reads []loggedOp
 		want  bool
 	}{
-		{"before and after", []loggedOp{read(1, 2, 9, 15), seen(read(2, 3, 30, 40))}, true},
-		{"two at once", []loggedOp{read(1, 2, 10, 25), read(2, 2, 11, 22)}, true},
-		{"a stale one", []loggedOp{read(1, 2, 30, 40)}, false},
-		{"one that reads too early", []loggedOp{seen(read(1, 2, 12, 14))}, false},
+		{"reads are ordered before or after a put by their index",
+			[]loggedOp{read(1, 2, 9, 15), seen(read(2, 3, 30, 40))}, true},
+		{"concurrent reads may share an index", []loggedOp{read(1, 2, 10, 25), read(2, 2, 11, 22)}, true},
+		{"a read must not miss a completed put", []loggedOp{read(1, 2, 30, 40)}, false},
+		{"a read must not see a put beyond its index", []loggedOp{seen(read(1, 2, 12, 14))}, false},
 	} {
 		all := append(test.reads, put(8, "b", 7, 2), put(9, "a", 20, 3))
 		if got := checkLogged(all, minKeptRequests).linearizability.keys.unexplained == 0; got != test.want {

@@ -105,9 +105,9 @@ func TestWhatIsCommittedLateIsKnown(t *testing.T) {
 		early    bool   // the second entry is appended before that response
 		fails    Set
 	}{
-		{"an attempt is under way", 1, false, 0},
-		{"a log holds an entry", 0, true, 0},
-		{"nothing more can come, and does", 0, false, SetOf(Validity)},
+		{"a completed request is kept while a retry is in flight", 1, false, 0},
+		{"a completed request is kept while a retry is in a log", 0, true, 0},
+		{"a completed request without a pending retry must not be committed again", 0, false, SetOf(Validity)},
 	} {
 		late := func(s *script) { s.proposesAt(n1, 1, 2, 4); s.appends(n1, 4, 1, "x") }
 		records := build(func(s *script) {

@@ -7,7 +7,7 @@ import (
 // restartCases covers restarts that recover a snapshot.
 var restartCases = []twinCase{
 	{
-		name: "a disk gives back its snapshot",
+		name: "a restart recovers the durable snapshot",
 		good: func(s *script) { s.bootstrapThree(); s.compacts(n1, snapshot3, 3); s.restartsWith(n1, snapshot3) },
 		bad: func(s *script) {
 			s.bootstrapThree()
@@ -24,7 +24,7 @@ var restartCases = []twinCase{
 		first: site{Durability, record.Recovered, n1},
 	},
 	{
-		name: "a disk may still report the log that a snapshot file has overtaken",
+		name: "a disk sync may report a log that ends before the recovered snapshot only until the next write",
 		good: func(s *script) { s.restartsWithOlderLog(); s.persists(n1) },
 		bad: func(s *script) {
 			s.restartsWithOlderLog()
@@ -35,7 +35,7 @@ var restartCases = []twinCase{
 		first: site{Durability, record.Persisted, n1},
 	},
 	{
-		name: "a disk gives back the newest snapshot that it held",
+		name: "a restart recovers the latest durable snapshot",
 		good: func(s *script) { s.twoSnapshots(); s.restartsWith(n1, snapshot3) },
 		bad: func(s *script) {
 			s.twoSnapshots()
@@ -47,7 +47,7 @@ var restartCases = []twinCase{
 	{
 		// Exemption: the server crashed before it was notified of the sync, which may or may not
 		// have completed.
-		name: "a disk may or may not give back what was being written",
+		name: "a restart may recover or lose a snapshot whose write was pending, but recovers no unwritten one",
 		good: func(s *script) {
 			s.bootstrapThree()
 			s.takesSnapshot(n1, snapshot3)
@@ -72,7 +72,7 @@ var restartCases = []twinCase{
 		first: site{Durability, record.BecameFollower, n1},
 	},
 	{
-		name: "a disk gives back what follows the snapshot",
+		name: "a restart recovers the durable entries that follow the snapshot",
 		good: func(s *script) {
 			s.bootstrapThree()
 			s.persistsEntry(4, 1, "z", n1)
@@ -90,7 +90,7 @@ var restartCases = []twinCase{
 		first: site{Durability, record.BecameFollower, n1},
 	},
 	{
-		name: "a disk gives back some entries that the snapshot stands for",
+		name: "recovered entries that the snapshot covers must satisfy Log Matching",
 		good: func(s *script) { s.bootstrapThree(); s.compacts(n1, snapshot3, 1); s.restartsWithOverlap("x") },
 		bad:  func(s *script) { s.bootstrapThree(); s.compacts(n1, snapshot3, 1); s.restartsWithOverlap("rot") },
 
@@ -98,7 +98,7 @@ var restartCases = []twinCase{
 		first: site{LogMatching, record.Recovered, n1},
 	},
 	{
-		name: "a disk gives back what a snapshot did away with, or the snapshot",
+		name: "a restart may recover a discarded log only until the installed snapshot is durable",
 		good: func(s *script) {
 			s.bootstrapConflict()
 			s.installs(n3, n1, conflictSnapshot, false)
@@ -129,7 +129,7 @@ var restartCases = []twinCase{
 		first: site{Durability, record.Recovered, n3},
 	},
 	{
-		name: "before the first entry that a disk gives back there is nothing, or a snapshot",
+		name: "a recovered log starts at index 1 or follows a snapshot",
 		good: func(s *script) {
 			s.bootstrapThree()
 			s.persistsEntry(4, 1, "z", n1)

@@ -67,8 +67,8 @@ func TestService(t *testing.T) {
 		fails: SetOf(Sessions),
 		first: site{Sessions, record.Returned, n1},
 	},
-		reused("a session fails once", record.NoSession),
-		reused("a session fails once, even if a retry hides the error", record.Unknown),
+		reused("a client does not reuse an expired session", record.NoSession),
+		reused("a client does not reuse an expired session, even if a retry hides the error", record.Unknown),
 	}, checkOneSession)
 }
 

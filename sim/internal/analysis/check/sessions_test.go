@@ -109,7 +109,7 @@ func (s *script) rereads() {
 // sessionCases covers retried requests.
 var sessionCases = []twinCase{
 	{
-		name: "who leads takes requests",
+		name: "a leader does not reject a request without a reason",
 		good: func(s *script) { s.begins(); s.follows(n1, 2); s.rejectsRequest(n1, 1, 1) },
 		bad:  func(s *script) { s.begins(); s.rejectsRequest(n1, 1, 1) },
 
@@ -117,7 +117,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Refused, n1},
 	},
 	{
-		name: "a retry is carried out once",
+		name: "a retried request is executed only once",
 		good: func(s *script) {
 			s.inSession()
 			s.commitsCommand(1, 2, 3, "x")
@@ -136,7 +136,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Applied, n1},
 	},
 	{
-		name: "the first time is no repetition",
+		name: "a new request is not treated as a duplicate",
 		good: func(s *script) { s.inSession(); s.commitsCommand(1, 2, 3, "x"); s.executes(3, "x", executed) },
 		bad:  func(s *script) { s.inSession(); s.commitsCommand(1, 2, 3, "x"); s.executes(3, "x", repeated) },
 
@@ -144,7 +144,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Applied, n1},
 	},
 	{
-		name: "a session that is open is known",
+		name: "the state machine does not report an open session as unknown",
 		good: func(s *script) { s.inSession(); s.commitsCommand(1, 2, 3, "x"); s.executes(3, "x", executed) },
 		bad:  func(s *script) { s.inSession(); s.commitsCommand(1, 2, 3, "x"); s.executes(3, "x", noSession) },
 
@@ -152,7 +152,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Applied, n1},
 	},
 	{
-		name: "a session that is not is unknown",
+		name: "a request in an unknown session is not executed",
 		good: func(s *script) {
 			s.begins()
 			s.invokes(1, 1, "x", "k", 9, 1)
@@ -169,7 +169,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Applied, n1},
 	},
 	{
-		name: "what was given up is superseded",
+		name: "a request is not executed after a later request of its session",
 		good: func(s *script) {
 			s.inSession()
 			s.commitsCommand(1, 3, 3, "y")
@@ -188,7 +188,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Applied, n1},
 	},
 	{
-		name: "what comes of a request is the store's affair, not the session's",
+		name: "a wrong put result in a session violates State Machine Safety, not session semantics",
 		good: func(s *script) { s.keyTaken(); s.executes(4, "z", reply{outcome: record.KeyExists, effect: true}) },
 		bad:  func(s *script) { s.keyTaken(); s.executes(4, "z", executed) },
 
@@ -196,7 +196,7 @@ var sessionCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
-		name: "what a request in a session reads is the store's affair",
+		name: "a wrong get result in a session violates State Machine Safety, not session semantics",
 		good: func(s *script) { s.keyRead(); s.executes(4, "g", reply{record.OK, "x", true}) },
 		bad:  func(s *script) { s.keyRead(); s.executes(4, "g", reply{record.OK, "y", true}) },
 
@@ -204,7 +204,7 @@ var sessionCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
-		name: "what a repetition answers is the session's affair",
+		name: "a duplicate request returns the response that its session has saved",
 		good: func(s *script) { s.keyRead(); s.rereads(); s.executes(5, "g", reply{record.OK, "x", false}) },
 		bad:  func(s *script) { s.keyRead(); s.rereads(); s.executes(5, "g", reply{record.OK, "y", false}) },
 
@@ -212,7 +212,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Applied, n1},
 	},
 	{
-		name: "what repeats a wrong answer of the store is no fault of the session's",
+		name: "repeating a wrong result for a duplicate request does not violate session semantics",
 		good: func(s *script) { s.keyRead(); s.rereads(); s.executes(5, "g", reply{record.OK, "x", false}) },
 		bad: func(s *script) {
 			s.keyRead()
@@ -225,7 +225,7 @@ var sessionCases = []twinCase{
 		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
-		name: "all answers to a request are one",
+		name: "all responses to a request have the same result, unless its session has expired",
 		good: func(s *script) {
 			s.inSession()
 			s.answers(1, 2, 9, "x", record.OK, "")
@@ -241,7 +241,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Answered, n1},
 	},
 	{
-		name: "to open a session twice opens two",
+		name: "a duplicate request to open a session also succeeds",
 		good: func(s *script) {
 			s.begins()
 			s.opensSession(1, 1, 2)
@@ -258,7 +258,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Returned, n1},
 	},
 	{
-		name: "an answer is what the log makes of its entry",
+		name: "a response has the result of applying the log through its entry",
 		good: func(s *script) {
 			s.begins()
 			s.invokes(1, 1, "x", "k", 0, 0)
@@ -279,7 +279,7 @@ var sessionCases = []twinCase{
 		first: site{Acknowledged, record.Answered, n1},
 	},
 	{
-		name: "what is done is not told as refused",
+		name: "an executed request is not reported as rejected for an unknown session",
 		good: func(s *script) {
 			s.inSession()
 			s.commitsCommand(1, 2, 3, "x")
@@ -296,7 +296,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Returned, n1},
 	},
 	{
-		name: "what was told as refused is not done",
+		name: "a request reported as rejected for an unknown session is not executed later",
 		good: func(s *script) {
 			s.inSession()
 			s.invokes(1, 4, "z", "k", 9, 1)
@@ -317,7 +317,7 @@ var sessionCases = []twinCase{
 		first: site{Sessions, record.Committed, n1},
 	},
 	{
-		name: "who was refused for good is in no log, session or not",
+		name: "a rejected request has no log entry, even in a session",
 		good: func(s *script) {
 			s.inSession()
 			s.rejectsRequest(n2, 1, 2)
@@ -334,7 +334,7 @@ var sessionCases = []twinCase{
 		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
-		name: "a server that refused takes it when it leads; outside of sessions it is asked once",
+		name: "a server may propose a request that it has rejected only as a retry in a session",
 		good: func(s *script) {
 			s.begins()
 			s.invokes(1, 2, "x", "k", 2, 1)
@@ -354,7 +354,7 @@ var sessionCases = []twinCase{
 		first: site{Acknowledged, record.Proposed, n2},
 	},
 	{
-		name: "who took an attempt does not refuse it; it may refuse another copy",
+		name: "a server does not reject an attempt that it has proposed, but may reject a duplicate",
 		good: func(s *script) {
 			s.acceptsRetry()
 			s.rejectsRequest(n1, 1, 2)
@@ -369,7 +369,7 @@ var sessionCases = []twinCase{
 		first: site{Acknowledged, record.Refused, n1},
 	},
 	{
-		name: "who refused a copy makes no entry of it; it may of the original",
+		name: "a server does not propose a duplicate that it has rejected, but may propose the original",
 		good: func(s *script) {
 			s.begins()
 			s.invokes(1, 2, "x", "k", 2, 1)
@@ -391,7 +391,7 @@ var sessionCases = []twinCase{
 		first: site{Acknowledged, record.Proposed, n2},
 	},
 	{
-		name: "who took an attempt does not refuse it; another server may have been asked",
+		name: "a server does not reject an attempt that it has proposed, but another server may",
 		good: func(s *script) { s.acceptsRetry(); s.rejectsRequest(n2, 1, 2); s.last().Number = 2 },
 		bad: func(s *script) {
 			s.acceptsRetry()
@@ -440,7 +440,7 @@ func TestAnUnknownCommandEndsTheModel(t *testing.T) {
 // validityCases covers commands that no client sent.
 var validityCases = []twinCase{
 	{
-		name: "what is committed was asked for",
+		name: "every committed command was sent by a client",
 		good: func(s *script) {
 			s.inSession()
 			s.commitsCommand(1, 2, 3, "x")

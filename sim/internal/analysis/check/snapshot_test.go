@@ -8,7 +8,7 @@ import (
 // snapshotCases covers taking and installing snapshots, and log compaction (§7).
 var snapshotCases = []twinCase{
 	{
-		name: "a snapshot holds what the log makes of the store",
+		name: "a new snapshot has the state that results from applying the log",
 		good: func(s *script) { s.bootstrapThree(); s.takesSnapshot(n1, snapshot3) },
 		bad:  func(s *script) { s.bootstrapThree(); s.takesSnapshot(n1, snapshot{3, 1, 9}) },
 
@@ -16,7 +16,7 @@ var snapshotCases = []twinCase{
 		first: site{StateMachineSafety, record.SnapshotTaken, n1},
 	},
 	{
-		name: "so does one that is installed",
+		name: "an installed snapshot has the state that results from applying the log",
 		good: func(s *script) { s.bootstrapThree(); s.installsDurably(n3, n1, snapshot3, false) },
 		bad:  func(s *script) { s.bootstrapThree(); s.installsDurably(n3, n1, snapshot{3, 1, 9}, false) },
 
@@ -24,7 +24,7 @@ var snapshotCases = []twinCase{
 		first: site{StateMachineSafety, record.SnapshotInstalled, n3},
 	},
 	{
-		name: "and one that a disk gives back",
+		name: "a recovered snapshot has the state that results from applying the log",
 		good: func(s *script) { s.bootstrapThree(); s.compacts(n1, snapshot3, 3); s.restartsWith(n1, snapshot3) },
 		bad: func(s *script) {
 			s.bootstrapThree()
@@ -35,7 +35,7 @@ var snapshotCases = []twinCase{
 		first: site{StateMachineSafety, record.SnapshotRecovered, n1},
 	},
 	{
-		name: "a snapshot is of what was applied",
+		name: "a server takes a snapshot only of entries that it has applied",
 		good: func(s *script) {
 			s.bootstrapThree()
 			s.persistsEntry(4, 1, "z", n1, n2)
@@ -53,7 +53,7 @@ var snapshotCases = []twinCase{
 		first: site{StateMachineSafety, record.SnapshotTaken, n1},
 	},
 	{
-		name: "a snapshot is of what somebody has applied",
+		name: "an installed snapshot covers only entries that some server has applied",
 		good: func(s *script) { s.bootstrapThree(); s.installsDurably(n3, n1, snapshot3, false) },
 		bad: func(s *script) {
 			s.bootstrapThree()
@@ -65,7 +65,7 @@ var snapshotCases = []twinCase{
 		first: site{StateMachineSafety, record.SnapshotInstalled, n3},
 	},
 	{
-		name: "a snapshot is of what is committed",
+		name: "an installed snapshot covers only committed entries",
 		good: func(s *script) { s.bootstrapThree(); s.installsDurably(n3, n1, snapshot3, false) },
 		bad: func(s *script) {
 			s.bootstrapThree()
@@ -76,7 +76,7 @@ var snapshotCases = []twinCase{
 		first: site{StateMachineSafety, record.SnapshotInstalled, n3},
 	},
 	{
-		name: "a snapshot is known by the term of its last entry, too",
+		name: "a snapshot's last included term matches the committed entry at that index",
 		good: func(s *script) { s.bootstrapThree(); s.installsDurably(n3, n1, snapshot3, false) },
 		bad:  func(s *script) { s.bootstrapThree(); s.installs(n3, n1, snapshot{3, 2, 8}, false) },
 
@@ -96,7 +96,7 @@ var snapshotCases = []twinCase{
 		first: site{StateMachineSafety, record.SnapshotTaken, n1},
 	},
 	{
-		name: "a snapshot holds the configuration that the log has left the cluster with",
+		name: "a snapshot holds the latest configuration as of its last included index",
 		good: func(s *script) {
 			s.commitsLearner()
 			s.members.Learners = raft.SetOf(n4)
@@ -108,7 +108,7 @@ var snapshotCases = []twinCase{
 		first: site{StateMachineSafety, record.SnapshotTaken, n1},
 	},
 	{
-		name: "entries are dropped when the snapshot is on disk",
+		name: "a log is compacted only after the snapshot is durable",
 		good: func(s *script) { s.bootstrapThree(); s.compacts(n1, snapshot3, 2) },
 		bad: func(s *script) {
 			s.bootstrapThree()
@@ -121,7 +121,7 @@ var snapshotCases = []twinCase{
 		first: site{Durability, record.Compacted, n1},
 	},
 	{
-		name: "entries are dropped that the snapshot stands for",
+		name: "compaction discards only entries that the snapshot covers",
 		good: func(s *script) { s.bootstrapThree(); s.persistsEntry(4, 1, "z", n1); s.compacts(n1, snapshot3, 3) },
 		bad:  func(s *script) { s.bootstrapThree(); s.persistsEntry(4, 1, "z", n1); s.compacts(n1, snapshot3, 4) },
 
@@ -129,7 +129,7 @@ var snapshotCases = []twinCase{
 		first: site{Durability, record.Compacted, n1},
 	},
 	{
-		name: "a snapshot does not take a store back",
+		name: "installing a snapshot does not roll back the state machine",
 		good: func(s *script) { s.bootstrapThree(); s.installsDurably(n2, n1, snapshot3, true) },
 		bad:  func(s *script) { s.bootstrapThree(); s.installsDurably(n2, n1, snapshot{2, 1, 7}, true) },
 
@@ -137,7 +137,7 @@ var snapshotCases = []twinCase{
 		first: site{Monotonic, record.SnapshotInstalled, n2},
 	},
 	{
-		name: "a log that contradicts the snapshot goes with it",
+		name: "a follower discards a log that conflicts with an installed snapshot",
 		good: func(s *script) { s.bootstrapConflict(); s.installsDurably(n3, n1, conflictSnapshot, false) },
 		bad:  func(s *script) { s.bootstrapConflict(); s.installs(n3, n1, conflictSnapshot, true) },
 
@@ -145,7 +145,7 @@ var snapshotCases = []twinCase{
 		first: site{LogMatching, record.SnapshotInstalled, n3},
 	},
 	{
-		name: "a log that contradicts the snapshot goes from the disk",
+		name: "a log that conflicts with an installed snapshot is also deleted from disk",
 		good: func(s *script) { s.bootstrapConflict(); s.installsDurably(n3, n1, conflictSnapshot, false) },
 		bad: func(s *script) {
 			s.bootstrapConflict()
@@ -156,7 +156,7 @@ var snapshotCases = []twinCase{
 		first: site{Durability, record.SnapshotWritten, n3},
 	},
 	{
-		name: "a log that agrees with the snapshot stays",
+		name: "a follower retains the entries after an installed snapshot that matches its log",
 		good: func(s *script) {
 			s.unawareOfCommit()
 			s.installsDurably(n3, n1, snapshot3, true)
@@ -168,7 +168,7 @@ var snapshotCases = []twinCase{
 		first: site{AppendAgrees, record.SnapshotInstalled, n3},
 	},
 	{
-		name: "who has a snapshot has it on disk",
+		name: "a follower persists a snapshot before it acknowledges it",
 		good: func(s *script) {
 			s.bootstrapThree()
 			s.installsDurably(n3, n1, snapshot3, false)
@@ -186,7 +186,7 @@ var snapshotCases = []twinCase{
 	{
 		// Exemption: the snapshot installed in the meantime is not durable yet, but the entries
 		// are.
-		name: "an acknowledgement leaves when a snapshot has replaced the entries",
+		name: "entries that a pending snapshot has replaced may be acknowledged only if they are durable",
 		good: func(s *script) {
 			s.bootstrapThree()
 			s.persistsEntry(2, 1, "x", n3)
@@ -203,7 +203,7 @@ var snapshotCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name: "a snapshot counts as the entries that it stands for",
+		name: "a follower with an installed snapshot counts toward a later commit once it persists the entry",
 		good: func(s *script) {
 			s.bootstrapThree()
 			s.installsDurably(n3, n1, snapshot3, false)
@@ -220,7 +220,7 @@ var snapshotCases = []twinCase{
 		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
-		name: "who has a snapshot can lead",
+		name: "a snapshot of the committed entries satisfies Leader Completeness",
 		good: func(s *script) {
 			s.bootstrapThree()
 			s.installsDurably(n3, n1, snapshot3, false)
@@ -236,7 +236,7 @@ var snapshotCases = []twinCase{
 		first: site{LeaderCompleteness, record.BecameLeader, n3},
 	},
 	{
-		name: "after a snapshot the next entry is applied",
+		name: "a server resumes applying entries after the last index of an installed snapshot",
 		good: func(s *script) { s.continuesAfterSnapshot(); s.applies(n3, 4, 1, "z", 9) },
 		bad:  func(s *script) { s.continuesAfterSnapshot(); s.applies(n3, 2, 1, "x", 7) },
 

@@ -23,10 +23,10 @@ func checkThreads(records []record.Record) *Checker {
 // implementations may behave that way.
 func TestThreads(t *testing.T) {
 	needsNoThreads := map[string]bool{
-		"a follower commits what an earlier leader has told it, when it has heard the next": true,
-		"a leader may not have waited for a refusal, but hears of one of many":              true,
-		"a change may take one server after another":                                        true,
-		"a change may come when others have been refused":                                   true,
+		"a follower may use an earlier leader's commit index after it hears from the next leader": true,
+		"a leader may miss a limited number of rejections before it decreases nextIndex":          true,
+		"a membership change may reach the requested configuration one server at a time":          true,
+		"a rejected membership change does not supersede an accepted one":                         true,
 	}
 	testCases(t, threadCases, checkThreads)
 	for _, v := range threadCases {
@@ -58,8 +58,8 @@ func TestThreadConfirmsRead(t *testing.T) {
 		steps func(*script)
 		want  site
 	}{
-		{"after the read", func(s *script) { s.acceptsRead(n1, 1, 1); answers(s) }, site{}},
-		{"before the read", func(s *script) { answers(s); s.acceptsRead(n1, 1, 1) },
+		{"a response after a read confirms it", func(s *script) { s.acceptsRead(n1, 1, 1); answers(s) }, site{}},
+		{"a response before a read does not confirm it", func(s *script) { answers(s); s.acceptsRead(n1, 1, 1) },
 			site{ReadCurrent, record.Answered, n1}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -178,14 +178,14 @@ func (s *script) swaps(old, by, adds raft.ServerID) {
 // threadCases covers behavior that only multithreaded servers may show. See [Checker.AllowThreads].
 var threadCases = []twinCase{
 	{
-		name:  "a candidate's own vote is on disk when it leads, though not when it asks for others",
+		name:  "a candidate may request votes before its own vote is durable, but must not become leader",
 		good:  func(s *script) { s.requestsVoteEarly(); s.persists(n1); s.leads(n1, 1) },
 		bad:   func(s *script) { s.requestsVoteEarly(); s.leads(n1, 1) },
 		fails: SetOf(ElectedByMajority),
 		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
-		name: "a vote is written in two steps, and given once",
+		name: "a server may write votedFor twice in a term, but sends a vote to only one candidate",
 		good: func(s *script) {
 			s.bootstrap()
 			s.follows(n3, 2)
@@ -205,7 +205,7 @@ var threadCases = []twinCase{
 		first: site{VoteOnce, record.Sent, n3},
 	},
 	{
-		name: "what counts is the voter's log when it votes, whoever has asked since",
+		name: "the up-to-date comparison uses the voter's log at the time of the vote, despite later requests",
 		good: func(s *script) {
 			s.bootstrap()
 			s.votesSlowly()
@@ -224,7 +224,7 @@ var threadCases = []twinCase{
 		first: site{VoteUpToDate, record.Sent, n3},
 	},
 	{
-		name: "a vote may leave when its voter has written a later term, and has a longer log",
+		name: "a durable vote may be sent after the voter has written a later term and extended its log",
 		good: func(s *script) {
 			s.bootstrap()
 			s.votesSlowly()
@@ -242,14 +242,14 @@ var threadCases = []twinCase{
 		first: site{Durability, record.Sent, n3},
 	},
 	{
-		name:  "what counts is whether it heard from a leader when it votes",
+		name:  "leader stickiness applies when a vote is written, not when it is sent",
 		good:  func(s *script) { s.votesForRival(true) },
 		bad:   func(s *script) { s.votesForRival(false) },
 		fails: SetOf(VoteLoyal),
 		first: site{VoteLoyal, record.Sent, n3},
 	},
 	{
-		name: "a term is current when the disk has it, and none is written after a later one",
+		name: "a server may stay in its term until the next is durable, but written terms never decrease",
 		good: func(s *script) {
 			s.bootstrap()
 			s.writesVote(n3, 2, raft.None)
@@ -266,28 +266,28 @@ var threadCases = []twinCase{
 		first: site{Monotonic, record.Written, n3},
 	},
 	{
-		name:  "a follower commits what an earlier leader has told it, when it has heard the next",
+		name:  "a follower may use an earlier leader's commit index after it hears from the next leader",
 		good:  func(s *script) { s.commitsAfterNewLeader(2) },
 		bad:   func(s *script) { s.commitsAfterNewLeader(1) },
 		fails: SetOf(CommitVerified),
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name:  "a follower commits what an earlier leader tells it before it adopts the next term",
+		name:  "a follower may use an earlier leader's commit index that arrives before it adopts the next term",
 		good:  func(s *script) { s.commitsOvertaken(2) },
 		bad:   func(s *script) { s.commitsOvertaken(1) },
 		fails: SetOf(CommitVerified),
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name:  "a leader still counts answers when it has heard of the next",
+		name:  "a deposed leader may still commit an entry that a majority has persisted",
 		good:  func(s *script) { s.countsLate(n1, n2) },
 		bad:   func(s *script) { s.countsLate(n1) },
 		fails: SetOf(CommitDurable, LeaderCompleteness),
 		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
-		name: "what a follower refuses and yet holds was an earlier message",
+		name: "a follower may commit after a rejection if the latest AppendEntries matches its log",
 		good: func(s *script) {
 			s.bootstrapTwo()
 			s.receivesHeartbeat(n3, n1, 2, 1, 2)
@@ -304,7 +304,7 @@ var threadCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name: "a follower may refuse an earlier message than the last",
+		name: "rejecting an earlier AppendEntries does not keep a follower from committing by the latest",
 		good: func(s *script) {
 			s.bootstrapTwo()
 			s.receivesAppend(n3, n1, 1, 1, 0)
@@ -322,21 +322,21 @@ var threadCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
-		name:  "a leader may not have waited for a refusal, but hears of one of many",
+		name:  "a leader may miss a limited number of rejections before it decreases nextIndex",
 		good:  func(s *script) { s.rejectsRepeatedly(maxEmptyHeartbeats) },
 		bad:   func(s *script) { s.rejectsRepeatedly(maxEmptyHeartbeats + 1) },
 		fails: SetOf(AppendGoesOn),
 		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
-		name:  "a change may take one server after another",
+		name:  "a membership change may reach the requested configuration one server at a time",
 		good:  func(s *script) { s.swaps(n3, n4, n4) },
 		bad:   func(s *script) { s.swaps(n3, n4, n5) },
 		fails: SetOf(ChangeInTurn),
 		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
-		name: "a change may come when others have been refused",
+		name: "a rejected membership change does not supersede an accepted one",
 		good: func(s *script) {
 			s.bootstrapSpares()
 			s.requestsChange(n1, learners)
@@ -354,7 +354,7 @@ var threadCases = []twinCase{
 		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
-		name: "a leader may refuse late what it was asked before its election, and nothing else",
+		name: "a leader may reject a request without a reason only if the request predates its election",
 		good: func(s *script) {
 			s.starts(n1, n2, n3)
 			s.invokesGet(1, 1)

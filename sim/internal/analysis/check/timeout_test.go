@@ -11,7 +11,7 @@ import (
 // timeoutCases covers what a learner does when its election timer fires.
 var timeoutCases = []twinCase{
 	{
-		name: "a learner that may be needed campaigns",
+		name: "a learner campaigns at its timeout after a vote request from a less up-to-date candidate",
 		good: func(s *script) { s.learnerTriesOnce(); s.requestsVote(n2, n4, 2, 1) },
 		bad:  func(s *script) { s.learnerTimesOut(); s.requestsVote(n2, n4, 2, 1) },
 
@@ -20,7 +20,7 @@ var timeoutCases = []twinCase{
 	},
 	{
 		// Exemption: a leader shows that the learner is not needed.
-		name: "unless it has heard from a leader",
+		name: "a learner need not campaign once it hears from a leader",
 		good: func(s *script) {
 			s.learnerAhead()
 			s.requestsVote(n2, n4, 2, 1)
@@ -34,7 +34,7 @@ var timeoutCases = []twinCase{
 		first: site{ChangeInTurn, record.Delivered, n1},
 	},
 	{
-		name: "a learner begins with a pre-vote",
+		name: "a learner starts a pre-vote before an election",
 		good: func(s *script) { s.learnerTriesOnce(); s.startsElection(n4, 3) },
 		bad:  func(s *script) { s.learnerTimesOut(); s.startsElection(n4, 3) },
 
@@ -64,10 +64,11 @@ func TestVoteRestartsTimer(t *testing.T) {
 		between func(*script)
 		want    site
 	}{
-		{"too early", func(s *script) { s.waits(shortest / 2) }, site{VoteLoyal, record.TimerFired, n3}},
-		{"in time", func(s *script) { s.waits(shortest) }, site{}},
-		{"forced", fault(record.Stand), site{}},
-		{"clock jump", fault(record.ClockJump), site{}},
+		{"granting a vote resets the election timer",
+			func(s *script) { s.waits(shortest / 2) }, site{VoteLoyal, record.TimerFired, n3}},
+		{"a voter may time out after the minimum election timeout", func(s *script) { s.waits(shortest) }, site{}},
+		{"a forced election may fire a voter's timer early", fault(record.Stand), site{}},
+		{"a clock jump may fire a voter's timer early", fault(record.ClockJump), site{}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var checker Checker

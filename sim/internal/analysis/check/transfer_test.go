@@ -8,7 +8,7 @@ import (
 // transferCases covers leadership transfer.
 var transferCases = []twinCase{
 	{
-		name: "a successor has a vote",
+		name: "a transfer target is a voter",
 		good: func(s *script) { s.bootstrap(); s.addsCurrentLearner(); s.transfers(n1, n2); s.startsElection(n2, 2) },
 		bad:  func(s *script) { s.bootstrap(); s.addsCurrentLearner(); s.transfers(n1, n4) },
 
@@ -16,7 +16,7 @@ var transferCases = []twinCase{
 		first: site{TransferCanWin, record.Sent, n1},
 	},
 	{
-		name: "a successor has the whole log",
+		name: "a leader sends TimeoutNow only to a server that has its whole log",
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1, n2)
@@ -35,7 +35,7 @@ var transferCases = []twinCase{
 	},
 	{
 		// Exemption: a leader that has left the cluster transfers to the most up-to-date follower.
-		name: "unless the leader leads no more",
+		name: "a leader that has stepped down may send TimeoutNow to a server that lacks entries",
 		good: func(s *script) {
 			s.bootstrap()
 			s.persistsEntry(2, 1, "x", n1, n3)
@@ -54,7 +54,7 @@ var transferCases = []twinCase{
 		first: site{TransferCanWin, record.Sent, n1},
 	},
 	{
-		name: "a successor does not ask first",
+		name: "a transfer target skips the pre-vote",
 		good: func(s *script) { s.bootstrap(); s.transfers(n1, n2); s.startsElection(n2, 2) },
 		bad:  func(s *script) { s.bootstrap(); s.transfers(n1, n2); s.startsPreVote(n2) },
 
@@ -62,7 +62,7 @@ var transferCases = []twinCase{
 		first: site{TransferCanWin, record.BecamePreCandidate, n2},
 	},
 	{
-		name: "nor does it wait",
+		name: "a transfer target campaigns before its timer fires",
 		good: func(s *script) {
 			s.bootstrap()
 			s.transfers(n1, n2)
@@ -77,7 +77,7 @@ var transferCases = []twinCase{
 	{
 		// Exemption: a server that has lost part of its log must not start an election, even if it
 		// repairs the log immediately afterward.
-		name: "unless it lacked a part of its log when it was told",
+		name: "a transfer target may ignore a TimeoutNow that arrives before its lost entries are repaired",
 		good: func(s *script) {
 			s.lacksX()
 			s.persistsEntry(2, 1, "x", n2)
@@ -104,7 +104,7 @@ var transferCases = []twinCase{
 		first: site{TransferCanWin, record.Proposed, n1},
 	},
 	{
-		name: "a leader notifies a successor that has the whole log",
+		name: "a leader sends TimeoutNow once the transfer target has its whole log",
 		good: func(s *script) {
 			s.beginsTransfer()
 			s.acceptsEntries(n2, n1, 1)

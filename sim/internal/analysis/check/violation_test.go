@@ -15,11 +15,11 @@ func TestAlike(t *testing.T) {
 		other Violation
 		alike bool
 	}{
-		{"another server, another entry",
+		{"panics that differ only in server and index are alike",
 			Violation{Check: NoPanic, Record: record.Panicked, Message: "n2 panicked: truncating entry 12"}, true},
-		{"another panic",
+		{"panics with different messages are not alike",
 			Violation{Check: NoPanic, Record: record.Panicked, Message: "n1 panicked: index out of range"}, false},
-		{"another check",
+		{"violations of different checks are not alike",
 			Violation{Check: Durability, Record: record.Panicked, Message: panicked.Message}, false},
 	} {
 		if panicked.IsLike(&test.other) != test.alike {
