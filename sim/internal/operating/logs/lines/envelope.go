@@ -33,7 +33,8 @@ func cutEnvelope(record []byte) (line, envelope []byte) {
 		return record, nil
 	}
 	at := payloadField(record)
-	if at == 0 || !bytes.HasSuffix(record, []byte("}")) || nextObject(record) > 0 {
+	isClosed := bytes.HasSuffix(record, []byte("}")) || bytes.HasSuffix(record, []byte("},"))
+	if at == 0 || !isClosed || nextObject(record) > 0 {
 		return record, nil
 	}
 	quoted, closed := valueIn(record[at-1:])
@@ -42,6 +43,7 @@ func cutEnvelope(record []byte) (line, envelope []byte) {
 		return record, nil
 	}
 	envelope = slices.Concat(record[:at], record[at+len(quoted):])
+	envelope = bytes.ReplaceAll(envelope, []byte(`" :`), []byte(`":`))
 	return line, bytes.ReplaceAll(envelope, []byte(`": `), []byte(`":`))
 }
 
@@ -51,7 +53,8 @@ func isWholeLine(s []byte) bool {
 	if len(s) == 0 {
 		return false
 	}
-	if s[0] <= ' ' || bytes.HasPrefix(s, []byte("==> ")) || isCrash(s) {
+	name, _ := cutColumn(s)
+	if name != nil || s[0] <= ' ' || bytes.HasPrefix(s, []byte("==> ")) || isCrash(s) {
 		return true
 	}
 	level, _ := levelOf(s)

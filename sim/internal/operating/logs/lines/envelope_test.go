@@ -185,3 +185,23 @@ func TestEnvelope_JoinsErrorDetailsOfOneHost(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestEnvelope_NamesTheServer(t *testing.T) {
+	for _, format := range []string{
+		`{ "_HOSTNAME" : "%s", "MESSAGE" : "%s" }`, `{"_HOSTNAME": "%s", "MESSAGE": "%s"},`, `{"log":"%s  | %s"}`,
+	} {
+		var wrapped, plain string
+		for _, server := range []string{"s1", "s2"} {
+			for _, line := range []string{"==> Starting Consul agent...", hclog + "[ERROR] agent: failed to join"} {
+				wrapped += fmt.Sprintf(format+"\n", server, line)
+				plain += server + "  | " + line + "\n"
+			}
+		}
+		got, want := read(t, wrapped), read(t, plain)
+		if !slices.Equal(describeAll(got.Facts), describeAll(want.Facts)) || len(got.Streams) != 2 ||
+			got.Streams[0].Name != "s1" || got.Streams[1].Name != "s2" {
+			t.Errorf("%s: got %q from %+v, want %q from s1 and s2", format, describeAll(got.Facts), got.Streams,
+				describeAll(want.Facts))
+		}
+	}
+}

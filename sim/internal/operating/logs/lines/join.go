@@ -82,7 +82,9 @@ func startsRecord(text []byte, within bool) bool {
 // for an unterminated JSON object, the details of an error, and a line wrapped by a terminal.
 func (r *Reader) continues(record, line, more []byte) bool {
 	if len(more) > 0 && record[0] == '{' {
-		return record[len(record)-1] != '}'
+		isElement := len(line) == len(record) && bytes.HasSuffix(line, []byte("},")) &&
+			more[0] == '{'
+		return record[len(record)-1] != '}' && !isElement
 	}
 	if isErrorDetail(more) {
 		return true

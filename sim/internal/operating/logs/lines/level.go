@@ -68,7 +68,7 @@ func payloadField(text []byte) int {
 	}
 	for _, key := range []string{"log", "msg", "message", "MESSAGE", "textPayload", "line",
 		"output"} {
-		for _, colon := range []string{`":"`, `": "`} {
+		for _, colon := range []string{`":"`, `": "`, `" : "`} {
 			if _, rest, ok := bytes.Cut(text, []byte(`"`+key+colon)); ok {
 				return len(text) - len(rest)
 			}
