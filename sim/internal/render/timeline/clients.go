@@ -106,6 +106,10 @@ func (s *Printer) onInvoked(r *record.Record) {
 			trackedRequest{operation: r.Operation, attempts: 1, text: what, at: metrics.DueAt(r),
 				opens: r.Action == record.OpenSession})
 	}
+	if s.sessionFailed == r.Event && r.Event != 0 && r.Action != record.OpenSession {
+		s.sessionFailed = 0
+		return // the next record says why the request is never sent
+	}
 	line := s.sprintf("sends %s to %v", what, r.Server)
 	if r.Waited > 0 {
 		line += ", " + formatDuration(r.Waited) + " after it was due"
@@ -129,6 +133,9 @@ func (s *Printer) onRetried(r *record.Record) {
 }
 
 func (s *Printer) onReturned(r *record.Record) {
+	if r.Action == record.OpenSession && r.Outcome != record.OK {
+		s.sessionFailed = r.Event
+	}
 	line := clientRow(r.Client, s.requestText(r)+s.returnText(r))
 	if r.Outcome == record.Unknown {
 		line = line.alert()
@@ -216,8 +223,11 @@ func (s *Printer) resultText(r *record.Record) string {
 // printMissed prints that a request was lost.
 func (s *Printer) printMissed(r *record.Record) {
 	text := s.sprintf("%s: the request to %v is lost (%s)", s.requestText(r), r.Server, textOf(r))
-	if r.Text == record.ConnectionRefused {
+	switch r.Text {
+	case record.ConnectionRefused:
 		text = s.sprintf("%s: connection refused, %v is down", s.requestText(r), r.Server)
+	case frozen.NoSessionInTime, frozen.ClientCrashed:
+		text = s.sprintf("%s: the request is never sent (%s)", s.requestText(r), textOf(r))
 	}
 	s.print(clientRow(r.Client, text).alert())
 	if a := s.findRequest(r); a != nil {

@@ -127,6 +127,8 @@ type Printer struct {
 
 	logs realLogs // used only for real servers' logs
 	box  boxes    // used only for black boxes
+
+	sessionFailed uint64 // the event in which a client has just failed to open a session, or 0
 }
 
 // largeClusterMin is the cluster size at which the timeline stops naming every server. It then
