@@ -26,7 +26,7 @@ func TestAnAssignmentHidesNoMistake(t *testing.T) {
 		{"[network]\nlatency = 'x'", "network.latency={dist='exponential', mean='3ms'}", "2:11", `latency "x"`},
 		{"[network]\nlatency = {dist = 'uniform', min = 1, max = '2s'}", "network.latency.min=1ms",
 			"2:36", "latency.min"},
-		{"[expect]\nmin_leader = 1", "expect={}", "2:1", `"min_leader" result`},
+		{"[expect]\nmin_leader = 1", "expect={}", "2:1", `"min_leader" "min_leaders"`},
 		{"num_nodes = 5\n[expect]\nmin_margin = 2", "num_nodes=3", "3:14", "min_margin 1 3"},
 		{"[expect]\nmin_leaders = 3\nmax_leaders = 1", "expect={}", "3:15", "max_leaders 3"},
 		{"expect = 5", "expect.min_leaders=1", "1:10", "[expect]"},

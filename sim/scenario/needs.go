@@ -22,7 +22,7 @@ type need struct {
 	isUnmet func(c *world.Config, n *toml.Node) bool
 }
 
-// regionPeer is what the region of a client needs. Without it, the region still labels figures.
+// regionPeer describes the need of a client's region. Without it, the region still labels figures.
 const regionPeer = "a server or link in the same region"
 
 // needs lists the keys that are accepted without the settings that they need.

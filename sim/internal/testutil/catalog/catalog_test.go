@@ -41,8 +41,8 @@ func TestUnlistedFileIsHidden(t *testing.T) {
 }
 
 // TestStudies checks that study names are unique, since a study can be loaded without its
-// directory. It also checks that the manual gives the command for each study, or a link if the
-// study is a performance baseline.
+// directory. It also checks that the manual gives the command for each study, unless the list of
+// scenarios has it as a performance baseline.
 func TestStudies(t *testing.T) {
 	var manual string
 	for _, pattern := range []string{"../../../docs/*.md", "../../../docs/*/*.md"} {
@@ -55,13 +55,17 @@ func TestStudies(t *testing.T) {
 			manual += string(text)
 		}
 	}
+	list, err := os.ReadFile("../../../../scenarios/README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	all := scenarios.Names()
 	for _, name := range scenarios.Studies() {
 		if slices.Contains(all, name) {
 			t.Errorf("two scenarios have the name %q", name)
 		}
 		all = append(all, name)
-		if strings.Contains(manual, "/scenarios/costs/"+name+".toml)") {
+		if strings.Contains(string(list), "(costs/"+name+".toml)") {
 			continue // this scenario compares versions, not settings
 		}
 		if !regexp.MustCompile("sim study " + name + "[ `\n]").MatchString(manual) {
