@@ -29,7 +29,7 @@ func TestGoServersGenerateDifferentIDs(t *testing.T) {
 	}
 }
 
-// ownGenerator is the example black box with a generator of its own. The macro SEED is the
+// ownGenerator is the example black box with a private generator. The macro SEED is the
 // expression that seeds the generator while the module initializes.
 const ownGenerator = `
 #include "sim.h"

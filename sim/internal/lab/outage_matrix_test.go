@@ -7,6 +7,7 @@ import (
 
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
 )
 
 // These tests construct outages of known length. Their bounds follow from the construction, and
@@ -74,13 +75,29 @@ func clientKinds() []clientKind {
 	}
 }
 
+// A constructedRun is the result of a run with a constructed outage.
+type constructedRun struct {
+	Result
+	strays int // the requests that failed without an attempt at the first leader
+}
+
 // runs returns the results of the client with the given faults, for a few seeds.
-func (c *clientKind) runs(t *testing.T, faults string) (all []Result) {
+func (c *clientKind) runs(t *testing.T, faults string) (all []constructedRun) {
 	t.Helper()
 	const text = "num_nodes = 3\nnum_clients = 1\nduration = '%gs'\nworkload = {timeout = '%gs', %s}\nfault = [%s]"
 	s := parse(t, "matrix", fmt.Sprintf(text, loadLength, c.timeout, c.workload, faults))
 	for seed := range deeptest.Of[uint64](1, 10) {
-		r := new(Lab).Run(s, seed+1, nil)
+		var r constructedRun
+		triedLeader := map[uint32]bool{}
+		r.Result = new(Lab).Run(s, seed+1, func(e *record.Record) {
+			switch {
+			case e.Client != 1:
+			case (e.Kind == record.Invoked || e.Kind == record.Retried) && e.Server == 1:
+				triedLeader[e.Operation] = true
+			case e.Kind == record.Returned && !e.Outcome.Answered() && !triedLeader[e.Operation]:
+				r.strays++
+			}
+		})
 		if r.Status != Pass {
 			t.Errorf("%s, %s, seed %d: got %v, want a pass", c.name, faults, r.Seed, r.Status)
 		}
@@ -92,6 +109,12 @@ func (c *clientKind) runs(t *testing.T, faults string) (all []Result) {
 func (c *clientKind) expectUnavailable(t *testing.T, faults string, least, most float64) {
 	t.Helper()
 	for _, r := range c.runs(t, faults) {
+		least := least
+		// Slow followers redirect no client to the leader, and a timeout at a follower does not make
+		// a pause count. The manual gives this limit.
+		if strings.Contains(faults, "slow_cpu") {
+			least -= float64(r.strays) * c.pause
+		}
 		if got := inSeconds(r.Unavailable); got < least || got > most {
 			t.Errorf("%s, %s, seed %d: unavailable for %.3gs, want %.3gs to %.3gs", c.name, faults, r.Seed, got,
 				least, most)
