@@ -111,7 +111,7 @@ var coldPackages = []string{
 	"raftkv/sim/internal/operating/logs/report", "raftkv/sim/internal/render/...",
 	"raftkv/sim/internal/names/vocabulary", "raftkv/sim/internal/learning/play/...",
 	"raftkv/sim/internal/operating/logs/records", "raftkv/sim/internal/encoding/trace",
-	"raftkv/sim/internal/lab",
+	"raftkv/sim/internal/lab", "raftkv/sim/internal/analysis/traffic",
 }
 
 // build compiles the Program in workDir, injecting bug unless it is nil.
