@@ -7,9 +7,9 @@ import (
 	"raftkv/sim/internal/vtime"
 )
 
-// TimeLeft returns the time after which the client gives up on the request that l has just begun.
+// StartDeadline sets the deadline of the request that l has just begun, and returns the time left.
 // The time that it takes to open a session counts toward the deadline of the request that needs it.
-func TimeLeft(l *Lane, patience vtime.Duration) vtime.Duration {
+func StartDeadline(l *Lane, patience vtime.Duration) vtime.Duration {
 	now := l.request.Operation.InvokedAt
 	deadline := cmp.Or(l.deadline, now.Add(patience))
 	l.deadline = 0
@@ -30,7 +30,7 @@ func UseSession(l *Lane, session raft.Index) {
 	l.session, l.sequence, l.abandoned = session, l.config.SequenceBase, 0
 }
 
-// HeldBySession reports whether l has asked for a session for a request that has not begun since.
+// HeldBySession reports whether l's next request has had to wait for a session, and has not begun.
 // If so, it returns the time at which that request was due.
 func HeldBySession(l *Lane) (due vtime.Time, ok bool) {
 	return l.wait.Due, l.isAssigned && l.request.OpensSession()
