@@ -228,6 +228,23 @@ func TestTalos_PatchOverridesEachControlPlane(t *testing.T) {
 	}
 }
 
+func TestTalos_StudyOmitsTimeoutsThatEtcdRejects(t *testing.T) {
+	cluster := mustRead(t, "", `-- machine.yaml --
+machine: {type: controlplane}
+-- patch.yaml --
+cluster: {etcd: {extraArgs: {heartbeat-interval: 250, election-timeout: 2500}}}
+`)
+	var got []string
+	for _, s := range cluster.study() {
+		if s.Table == "[study.values]" {
+			got = append(got, s.Key)
+		}
+	}
+	if want := []string{`"2000"`, `"5000"`}; !slices.Equal(got, want) {
+		t.Errorf("got the timeouts %v, want %v", got, want)
+	}
+}
+
 // TestScripts checks which commands of a shell script start a server, and with what settings.
 func TestScripts(t *testing.T) {
 	const (
