@@ -32,31 +32,46 @@ func cutEnvelope(record []byte) (line, envelope []byte) {
 	if messageStart(record) > 0 && bytes.Contains(record, []byte(`,"caller":"`)) { // etcd's own
 		return record, nil
 	}
-	at := payloadField(record)
-	isClosed := bytes.HasSuffix(record, []byte("}")) || bytes.HasSuffix(record, []byte("},"))
-	if at == 0 || !isClosed || nextObject(record) > 0 {
+	object := bytes.TrimSpace(record)
+	at := payloadField(object)
+	isClosed := bytes.HasSuffix(object, []byte("}")) || bytes.HasSuffix(object, []byte("},"))
+	if at == 0 || !isClosed || nextObject(object) > 0 {
 		return record, nil
 	}
-	quoted, closed := valueIn(record[at-1:])
+	quoted, closed := valueIn(object[at-1:])
 	line = unescape(quoted, make([]byte, 0, len(quoted)))
-	if line = bytes.TrimRight(stripColors(line, line[:0]), "\n"); !closed || !isWholeLine(line) {
+	line = bytes.TrimRight(stripColors(line, line[:0]), "\n")
+	envelope = slices.Concat(object[:at], object[at+len(quoted):])
+	envelope = bytes.ReplaceAll(envelope, []byte(`" :`), []byte(`":`))
+	envelope = bytes.ReplaceAll(envelope, []byte(`": `), []byte(`":`))
+	if !closed || !isWholeLine(line, envelope) {
 		return record, nil
 	}
-	envelope = slices.Concat(record[:at], record[at+len(quoted):])
-	envelope = bytes.ReplaceAll(envelope, []byte(`" :`), []byte(`":`))
-	return line, bytes.ReplaceAll(envelope, []byte(`": `), []byte(`":`))
+	return line, envelope
 }
 
 // isWholeLine reports whether s is a line of a program's output, as opposed to a bare message whose
-// level and fields are in the enclosing object.
-func isWholeLine(s []byte) bool {
+// level and fields are in the envelope.
+func isWholeLine(s, envelope []byte) bool {
 	if len(s) == 0 {
 		return false
 	}
 	name, _ := cutColumn(s)
-	if name != nil || s[0] <= ' ' || bytes.HasPrefix(s, []byte("==> ")) || isCrash(s) {
+	resemblesOutput := name != nil || s[0] <= ' ' || bytes.HasPrefix(s, []byte("==> "))
+	if resemblesOutput && !isStructured(envelope) || isCrash(s) {
 		return true
 	}
 	level, _ := levelOf(s)
 	return level != 0 && level != Unleveled && startsRecord(s, false)
+}
+
+// isStructured reports whether an envelope is probably a program's structured record, whose message
+// may begin with anything. Collectors also use the field "message", so such a record counts only if
+// a warning or an error would otherwise be lost.
+func isStructured(envelope []byte) bool {
+	_, value, hasLevel := bytes.Cut(envelope, []byte(`"level":"`))
+	if bytes.Contains(envelope, []byte(`"message":""`)) {
+		return levelNamed(firstLetters(value)) >= Warn
+	}
+	return hasLevel && bytes.Contains(envelope, []byte(`"msg":""`))
 }

@@ -174,6 +174,8 @@ func TestRecorded_WrappersChangeNothing(t *testing.T) {
 			{`{"PRIORITY":"6","MESSAGE":%s}`, ""},
 			{`{ "PRIORITY" : "6", "MESSAGE" : %s }`, ""},
 			{`{"PRIORITY": "6", "MESSAGE": %s},`, ""},
+			{`  {"PRIORITY": "6", "MESSAGE": %s},`, ""},
+			{`{"PRIORITY": "6", "MESSAGE": %s} `, ""},
 			{`{"message": %s, "host": "a"}`, ""},
 			{`{"severity": "ERROR", "id": "x", "message": %s, "tags": {"name": "y", "term": 99}}`, "\r\n"},
 		} {
