@@ -144,7 +144,7 @@ var serverFields = []toml.Field[world.Own]{
 }
 
 // configuredServer returns the parser of a [[server]] table's name. A saved run may name a server
-// that its nemesis could have added, because that server's timeout limits the leases.
+// that its nemesis could have added, if a step names that server or its timeout limits the leases.
 func configuredServer() toml.ValueKind[raft.ServerID] {
 	k := serverName()
 	strict, lenient := k.Read, anyServer(k).Read
