@@ -29,7 +29,7 @@ func (r *Reader) open(record []byte, size int, last bool) ([]byte, int) {
 // cutEnvelope splits a collector's JSON object into the decoded line and its envelope, which is the
 // rest of the object. For any other record, it returns the record and nil.
 func cutEnvelope(record []byte) (line, envelope []byte) {
-	if messageStart(record) > 0 && bytes.Contains(record, []byte(`,"caller":"`)) { // etcd's own
+	if isEtcdRecord(record) {
 		return record, nil
 	}
 	object := bytes.TrimSpace(record)
@@ -50,6 +50,11 @@ func cutEnvelope(record []byte) (line, envelope []byte) {
 	return line, envelope
 }
 
+// isEtcdRecord reports whether a JSON object has the form that etcd writes.
+func isEtcdRecord(record []byte) bool {
+	return messageStart(record) > 0 && bytes.Contains(record, []byte(`,"caller":"`))
+}
+
 // isWholeLine reports whether s is a line of a program's output, as opposed to a bare message whose
 // level and fields are in the envelope.
 func isWholeLine(s, envelope []byte) bool {
@@ -58,7 +63,7 @@ func isWholeLine(s, envelope []byte) bool {
 	}
 	name, _ := cutColumn(s)
 	resemblesOutput := name != nil || s[0] <= ' ' || bytes.HasPrefix(s, []byte("==> "))
-	if resemblesOutput && !isStructured(envelope) || isCrash(s) {
+	if resemblesOutput && !isStructured(envelope) || isCrash(s) || isErrorDetail(s) {
 		return true
 	}
 	level, _ := levelOf(s)

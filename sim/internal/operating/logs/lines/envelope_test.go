@@ -189,6 +189,8 @@ func TestEnvelope_JoinsErrorDetailsOfOneHost(t *testing.T) {
 func TestEnvelope_NamesTheServer(t *testing.T) {
 	for _, format := range []string{
 		`{ "_HOSTNAME" : "%s", "MESSAGE" : "%s" }`, `{"_HOSTNAME": "%s", "MESSAGE": "%s"},`, `{"log":"%s  | %s"}`,
+		`{"level":"info","time":"2001-02-03T12:00:00Z","pod_name":"%s","msg":"%s"}`,
+		`{"level":"info","pod_name":"%s","msg":"%s"}`, `{"level":"error","pod_name":"%s","message":"%s"}`,
 	} {
 		var wrapped, plain string
 		for _, server := range []string{"s1", "s2"} {
@@ -203,6 +205,14 @@ func TestEnvelope_NamesTheServer(t *testing.T) {
 			t.Errorf("%s: got %q from %+v, want %q from s1 and s2", format, describeAll(got.Facts), got.Streams,
 				describeAll(want.Facts))
 		}
+	}
+}
+
+func TestEnvelope_NamesTheServerOfEachStructuredWarning(t *testing.T) {
+	const format = `{"level":"warn","time":"2001-02-03T12:00:03Z","msg":"upload failed","pod_name":%q}` + "\n"
+	log := read(t, fmt.Sprintf(format+format, "s1", "s2"))
+	if len(log.Streams) != 2 || log.Streams[0].Name != "s1" || log.Streams[1].Name != "s2" {
+		t.Errorf("got the streams %+v, want s1 and s2", log.Streams)
 	}
 }
 

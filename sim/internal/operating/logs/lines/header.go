@@ -97,7 +97,12 @@ func trailingName(text []byte, end int) []byte {
 			return name
 		}
 	}
-	if text[0] != '{' || bytes.HasPrefix(text, []byte(`{"level"`)) {
+	return hostOfRecord(text)
+}
+
+// hostOfRecord is like hostIn for a record that may not be a collector's JSON.
+func hostOfRecord(text []byte) []byte {
+	if text[0] != '{' || isEtcdRecord(text) {
 		return nil
 	}
 	return hostIn(text)

@@ -148,7 +148,8 @@ func (r *Reader) streamOf(text []byte, begin, end int) (*stream, timestamp) {
 	if r.envelope != nil {
 		at = at.completed(r.envelope)
 	}
-	if r.latest != nil && at.resolution == 0 && name == nil && hostIn(r.envelope) == nil {
+	isBare := at.resolution == 0 && name == nil
+	if r.latest != nil && isBare && hostIn(r.envelope) == nil && hostOfRecord(text) == nil {
 		return r.latest, at
 	}
 	if name == nil {

@@ -177,6 +177,7 @@ func TestRecorded_WrappersChangeNothing(t *testing.T) {
 			{`  {"PRIORITY": "6", "MESSAGE": %s},`, ""},
 			{`{"PRIORITY": "6", "MESSAGE": %s} `, ""},
 			{`{"message": %s, "host": "a"}`, ""},
+			{`{"level":"info","msg":%s}`, ""},
 			{`{"severity": "ERROR", "id": "x", "message": %s, "tags": {"name": "y", "term": 99}}`, "\r\n"},
 		} {
 			var reader lines.Reader
