@@ -228,6 +228,25 @@ func TestTalos_PatchOverridesEachControlPlane(t *testing.T) {
 	}
 }
 
+func TestTalos_PatchesWithHostnamesDescribeMachines(t *testing.T) {
+	const machine = "-- machine.yaml --\nmachine: {type: controlplane}\n"
+	const common = "-- common.yaml --\ncluster: {etcd: {extraArgs: {heartbeat-interval: 50}}}\n"
+	patches := func(timeouts ...int) (text string) {
+		for i, timeout := range timeouts {
+			text += fmt.Sprintf("-- cp%d.yaml --\nmachine: {network: {hostname: cp%[1]d}}\n"+
+				"cluster: {etcd: {extraArgs: {election-timeout: %d}}}\n", i+1, timeout)
+		}
+		return text
+	}
+	checkCases(t, []importCase{
+		{"etcd 3? 4.9s..9.9s", machine + patches(5000)},
+		{"etcd 5? 4.9s..9.9s", patches(5000, 5000, 5000, 5000, 5000)},
+		{"etcd 5? 4.95s..9.95s", patches(5000, 5000, 5000, 5000, 5000) + machine + common},
+		{"etcd 3? 4.9s..9.9s", machine + patches(5000, 5000)},
+		{"etcd 3? 4.9s..9.9s n3.election_timeout=1.9s..3.9s", machine + patches(5000, 5000, 2000)},
+	})
+}
+
 func TestTalos_StudyOmitsTimeoutsThatEtcdRejects(t *testing.T) {
 	cluster := mustRead(t, "", `-- machine.yaml --
 machine: {type: controlplane}

@@ -184,8 +184,9 @@ func (c *conversion) instances() []instance {
 	} else {
 		all = append(all, separate...)
 	}
+	all = withPatches(all, patches)
 	for i := range all {
-		all[i].sources = slices.Concat(shared, all[i].sources, patches)
+		all[i].sources = slices.Concat(shared, all[i].sources)
 		all[i].name = c.view(all[i].sources...).text(c.nodeName)
 	}
 	return all

@@ -10,6 +10,25 @@ func (c *conversion) isTalos() bool {
 	return slices.ContainsFunc(c.sources, func(s *source.Source) bool { return s.IsTalos })
 }
 
+// withPatches appends Talos patches to the sources of each instance. If there is only one, and the
+// patches set different host names, it returns a copy for each host with only that host's patches.
+func withPatches(all []instance, patches []*source.Source) []instance {
+	hosts, _ := groupBy(patches, func(s *source.Source) string { return s.Hostname })
+	if len(all) > 1 || len(hosts) < 2 {
+		for i := range all {
+			all[i].sources = slices.Concat(all[i].sources, patches)
+		}
+		return all
+	}
+	for i, host := range hosts {
+		own := slices.DeleteFunc(slices.Clone(patches), func(s *source.Source) bool {
+			return s.Hostname != "" && s.Hostname != host.name
+		})
+		hosts[i].sources = slices.Concat(all[0].sources, own)
+	}
+	return hosts
+}
+
 // raisePatchedTimeout returns the election timeout to simulate. If it is too short for etcd only
 // because Talos files were merged, raisePatchedTimeout warns and returns the shortest valid one.
 // For compatibility, files that are valid alone are not an error.

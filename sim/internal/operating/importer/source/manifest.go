@@ -226,6 +226,7 @@ func (r *Reader) readEtcdArguments(root *syntax.Node, o origin) bool {
 	s := &Source{
 		Position: o.at(root.Line), Program: "etcd", IsProcess: !isPatch, Distribution: distribution,
 		Kubeadm: kubeadmOf(root, o), IsTalos: isTalos,
+		Hostname: root.Get("machine.network.hostname").Text(),
 	}
 	if tag := root.Get("etcd.local.imageTag"); tag != nil {
 		s.Image = &Setting{Position: o.at(tag.Line), Key: tag.Key, Value: "etcd:" + tag.Value}

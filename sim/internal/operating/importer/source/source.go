@@ -55,6 +55,8 @@ type Source struct {
 	Kubeadm *Kubeadm // nil unless kubeadm starts this etcd
 	IsTalos bool     // whether Talos starts this etcd; a patch is not a process
 
+	Hostname string // the host name that a Talos file sets, or ""
+
 	Settings  []Setting // the environment and flags
 	Documents []Document
 
