@@ -8,9 +8,12 @@ import (
 // open returns the line that a collector has wrapped in a record of the given size, or else the
 // record itself. It joins the details of an error as next does, and sets r.envelope.
 func (r *Reader) open(record []byte, size int, last bool) ([]byte, int) {
-	if record, r.envelope = cutEnvelope(record); r.envelope == nil {
+	line, envelope := cutEnvelope(record)
+	if envelope == nil || !isWholeLine(line, envelope) {
+		r.envelope = nil
 		return record, size
 	}
+	record, r.envelope = line, envelope
 	r.header.stream, r.spare.stream = nil, nil // the line does not determine its host
 	for record[0] != '{' && len(record) < maxRecord {
 		next, n := r.cut(r.rest[size:], last)
@@ -26,8 +29,8 @@ func (r *Reader) open(record []byte, size int, last bool) ([]byte, int) {
 	return record, size
 }
 
-// cutEnvelope splits a collector's JSON object into the decoded line and its envelope, which is the
-// rest of the object. For any other record, it returns the record and nil.
+// cutEnvelope splits a JSON object that a collector may have written into the decoded line and its
+// envelope, which is the rest of the object. For any other record, it returns the record and nil.
 func cutEnvelope(record []byte) (line, envelope []byte) {
 	if isEtcdRecord(record) {
 		return record, nil
@@ -39,15 +42,14 @@ func cutEnvelope(record []byte) (line, envelope []byte) {
 		return record, nil
 	}
 	quoted, closed := valueIn(object[at-1:])
+	if !closed {
+		return record, nil
+	}
 	line = unescape(quoted, make([]byte, 0, len(quoted)))
 	line = bytes.TrimRight(stripColors(line, line[:0]), "\n")
 	envelope = slices.Concat(object[:at], object[at+len(quoted):])
 	envelope = bytes.ReplaceAll(envelope, []byte(`" :`), []byte(`":`))
-	envelope = bytes.ReplaceAll(envelope, []byte(`": `), []byte(`":`))
-	if !closed || !isWholeLine(line, envelope) {
-		return record, nil
-	}
-	return line, envelope
+	return line, bytes.ReplaceAll(envelope, []byte(`": `), []byte(`":`))
 }
 
 // isEtcdRecord reports whether a JSON object has the form that etcd writes.
@@ -63,7 +65,7 @@ func isWholeLine(s, envelope []byte) bool {
 	}
 	name, _ := cutColumn(s)
 	resemblesOutput := name != nil || s[0] <= ' ' || bytes.HasPrefix(s, []byte("==> "))
-	if resemblesOutput && !isStructured(envelope) || isCrash(s) || isErrorDetail(s) {
+	if resemblesOutput && !isStructured(envelope) || isCrash(s) {
 		return true
 	}
 	level, _ := levelOf(s)

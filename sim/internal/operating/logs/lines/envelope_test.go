@@ -218,7 +218,7 @@ func TestEnvelope_NamesTheServerOfEachStructuredWarning(t *testing.T) {
 
 func TestEnvelope_KeepsWarningThatResemblesOutput(t *testing.T) {
 	for _, key := range []string{"msg", "message"} {
-		for _, prefix := range []string{"", "backup | ", "  ", "==> "} {
+		for _, prefix := range []string{"", "backup | ", "  ", "==> ", "  * "} {
 			line := fmt.Sprintf(`{"level":"warn","time":"2001-02-03T12:00:03Z",%q:"%supload failed"}`, key, prefix)
 			got := read(t, line+"\n").Warnings
 			if len(got) != 1 || got[0].First.Level != Warn || !strings.Contains(got[0].First.Text, "upload failed") {
