@@ -231,6 +231,9 @@ func TestTalos_PatchOverridesEachControlPlane(t *testing.T) {
 func TestTalos_PatchesWithHostnamesDescribeMachines(t *testing.T) {
 	const machine = "-- machine.yaml --\nmachine: {type: controlplane}\n"
 	const common = "-- common.yaml --\ncluster: {etcd: {extraArgs: {heartbeat-interval: 50}}}\n"
+	named := func(host string) string {
+		return fmt.Sprintf("-- full-%s.yaml --\nmachine: {type: controlplane, network: {hostname: %[1]s}}\n", host)
+	}
 	patches := func(timeouts ...int) (text string) {
 		for i, timeout := range timeouts {
 			text += fmt.Sprintf("-- cp%d.yaml --\nmachine: {network: {hostname: cp%[1]d}}\n"+
@@ -244,6 +247,9 @@ func TestTalos_PatchesWithHostnamesDescribeMachines(t *testing.T) {
 		{"etcd 5? 4.95s..9.95s", patches(5000, 5000, 5000, 5000, 5000) + machine + common},
 		{"etcd 3? 4.9s..9.9s", machine + patches(5000, 5000)},
 		{"etcd 3? 4.9s..9.9s n3.election_timeout=1.9s..3.9s", machine + patches(5000, 5000, 2000)},
+		{"etcd 3? 4.9s..9.9s", named("cp1") + patches(5000, 5000, 5000)},
+		{"etcd 4? 4.9s..9.9s n1.election_timeout=900ms..1.9s", named("cp0") + patches(5000, 5000, 5000)},
+		{"etcd 3? 4.9s..9.9s +1", named("cp1") + named("cp2") + named("cp3") + patches(5000, 5000, 2000)},
 	})
 }
 

@@ -10,23 +10,32 @@ func (c *conversion) isTalos() bool {
 	return slices.ContainsFunc(c.sources, func(s *source.Source) bool { return s.IsTalos })
 }
 
-// withPatches appends Talos patches to the sources of each instance. If there is only one, and the
-// patches set different host names, it returns a copy for each host with only that host's patches.
+// withPatches appends Talos patches to the sources of each instance. A patch that sets the host
+// name of one instance applies only to that instance. If there are patches for several hosts but
+// only one instance, withPatches returns a copy of it for each host.
 func withPatches(all []instance, patches []*source.Source) []instance {
-	hosts, _ := groupBy(patches, func(s *source.Source) string { return s.Hostname })
-	if len(all) > 1 || len(hosts) < 2 {
-		for i := range all {
-			all[i].sources = slices.Concat(all[i].sources, patches)
+	hostname := func(s *source.Source) string { return s.Hostname }
+	hosts := make([]string, len(all))
+	for i, one := range all {
+		if one.process != nil {
+			hosts[i] = one.process.Hostname
 		}
-		return all
 	}
-	for i, host := range hosts {
+	if patched, _ := groupBy(patches, hostname); len(all) == 1 && len(patched) > 1 {
+		common := all[0].sources
+		named, _ := groupBy(slices.Concat(common, patches), hostname)
+		all, hosts = nil, nil
+		for _, host := range named {
+			all, hosts = append(all, instance{sources: common}), append(hosts, host.name)
+		}
+	}
+	for i := range all {
 		own := slices.DeleteFunc(slices.Clone(patches), func(s *source.Source) bool {
-			return s.Hostname != "" && s.Hostname != host.name
+			return s.Hostname != "" && s.Hostname != hosts[i] && slices.Contains(hosts, s.Hostname)
 		})
-		hosts[i].sources = slices.Concat(all[0].sources, own)
+		all[i].sources = slices.Concat(all[i].sources, own)
 	}
-	return hosts
+	return all
 }
 
 // raisePatchedTimeout returns the election timeout to simulate. If it is too short for etcd only
