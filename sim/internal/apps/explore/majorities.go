@@ -22,6 +22,9 @@ func (s *stepTable) majorityRule(c *cluster) *Violation {
 				"%v is leader in term %d without a majority: only %v can have voted for it",
 				leader.ID(), leader.CurrentTerm, voters)}
 		}
+		if v := s.hintRule(c, leader); v != nil {
+			return v
+		}
 	}
 	for i, entry := range s.committed[c.Committed].entries {
 		index := raft.Index(i + 1)
@@ -41,6 +44,23 @@ func (s *stepTable) majorityRule(c *cluster) *Violation {
 		}
 	}
 	return nil
+}
+
+// hintRule checks that no server contradicts the leader that srv has guessed. It returns the
+// violation, or nil.
+func (s *stepTable) hintRule(c *cluster, srv *serverState) *Violation {
+	if !srv.guessesLeader {
+		return nil
+	}
+	others := s.serversWhere(c, func(o *serverState) bool {
+		return o.CurrentTerm == srv.CurrentTerm && o.Leader != raft.None && o.Leader != srv.Leader
+	})
+	if others == 0 {
+		return nil
+	}
+	return &Violation{ElectedByMajority, fmt.Sprintf(
+		"%v follows %v as the leader of term %d, but %v names another leader",
+		srv.ID(), srv.Leader, srv.CurrentTerm, others.Next(raft.None))}
 }
 
 // isMajority reports whether the given servers form a majority in at least one of configs. If
