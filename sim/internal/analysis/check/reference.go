@@ -24,12 +24,13 @@ Each violation is labeled with its category and, if the Raft paper or thesis sta
 the section. In JSON, "category" is "safety", "liveness", "invariant", "sanity", or "contract".
 A "contract" violation is a breach of the adapter contract: an implementation misused the
 simulator's interface. It is reported under no_panic, and its message says what to change. A leader
-that rejects a request without cause is reported under sessions, in the category "liveness".
+that denies being the leader is reported under sessions, in the category "liveness".
 
-With raft/, sessions also fails if a running server drops a request without a response, or if a
-client keeps using a session that has failed. And liveness fails if a healed member keeps a request
-waiting forever, or if a client has stopped with requests left. The verdict counts under "exempt"
-the requests that still wait at non-members, and the clients that keep being evicted after healing.
+With raft/, sessions also fails if the simulated server drops a request without a response, or if a
+client keeps using a session that has failed. Liveness fails if a client has stopped with requests
+left, and server_complies if a healed member keeps a request waiting forever. The verdict counts
+under "exempt" the requests that still wait at non-members, and the clients that keep being evicted
+after healing.
 
 Some completed requests are exempt from linearizability. The verdict counts them under "exempt":
   - reads with raft.reads = "stale", unless the scenario sets checks.exempt_stale_reads = false or
@@ -39,14 +40,15 @@ Some completed requests are exempt from linearizability. The verdict counts them
   - mismatches of a compare-and-set on a whole server, after a write to the key whose outcome is
     unknown and whose value no read returns
 
-Other Raft implementations are held only to what Raft requires. Unlike raft/, they may:
+Any Raft implementation may recover its commit index from disk, and may write bootstrap entries to
+an empty disk and treat them as committed. Other implementations may also do the following, for
+which raft/ violates an invariant, but no property:
   - append no entry when they become leader, and so commit nothing until a request arrives
-  - write bootstrap entries to an empty disk, and treat them as committed
   - keep a stale leader hint, and reject requests for reasons of their own
   - as the only voter, become leader without an election or a new term
   - commit an entry from an earlier term once every voter has persisted it
   - probe with empty requests, repeat a rejected request up to 20 times, and respond late
-  - advance the commit index late, or recover it from disk
+  - advance the commit index late
   - make a server a voter before it has caught up
 `
 

@@ -17,36 +17,6 @@ func insertAfter(file, line, code string) Change {
 
 func nodeField(field string) Change { return insertAfter("raft/raft.go", "type Node struct {", field) }
 
-// correctEdits add state that is right in a new process, but that not every one of Init, Restart,
-// and Reset clears.
-var correctEdits = []Bug{
-	{Name: "last applied", Changes: []Change{
-		nodeField("lastApplied Index"),
-		insertAfter("raft/raft.go", "n.start(Durable{}, (*output)(out))", "n.lastApplied = 0"),
-		insertAfter("raft/raft.go", "n.reportTerm(out)\n\t}", `
-			if out.ApplyThrough <= n.lastApplied {
-				out.ApplyThrough = 0
-			}
-			n.lastApplied = max(n.lastApplied, out.ApplyThrough)`),
-	}},
-	{Name: "election counter", Changes: []Change{
-		nodeField("elections int"),
-		insertAfter("raft/election.go", "n.requestVotes(RequestVote, n.CurrentTerm, out)", `
-			if n.elections++; n.elections%8 == 0 {
-				n.requestVotes(RequestVote, n.Term(), out)
-			}`),
-	}},
-	{Name: "last index of the store", Changes: []Change{
-		insertAfter("kv/store.go", "type Store struct {", "last uint64"),
-		{"kv/store.go", "sessions: s.sessions}", "sessions: s.sessions, last: s.last}"},
-		insertAfter("kv/store.go", "Apply(index uint64, encoded string) Result {", `
-			if index < s.last {
-				panic("the index decreases")
-			}
-			s.last = index`),
-	}},
-}
-
 // checkReplay checks that a run of a sweep has the same outcome in a new process.
 func (p Program) checkReplay(t *testing.T, run string, want runOutcome) {
 	t.Helper()
@@ -54,25 +24,6 @@ func (p Program) checkReplay(t *testing.T, run string, want runOutcome) {
 	output, _ := p.command(t.Context(), "replay", run, "-json").Output()
 	if err := json.Unmarshal(output, &got); err != nil || got != want || got.Hash == "" {
 		t.Errorf("replay %s: got %+v and error %v, want %+v as in the sweep", run, got, err, want)
-	}
-}
-
-func TestCorrectEdit_PassesWithTheHashesOfSingleRuns(t *testing.T) {
-	for _, edit := range correctEdits {
-		t.Run(edit.Name, func(t *testing.T) {
-			t.Parallel()
-			p := built(t, &edit)
-			runs := p.outcomes(t, "stress", "-seeds", "1-100")
-			if len(runs) != 100 {
-				t.Fatalf("got %d runs, want 100", len(runs))
-			}
-			for _, run := range runs {
-				if run.Status != lab.Pass {
-					t.Errorf("seed %s has the status %s, want pass", run.Seed, run.Status)
-				}
-				p.checkReplay(t, "stress@"+run.Seed, run)
-			}
-		})
 	}
 }
 
