@@ -27,10 +27,10 @@ simulator's interface. It is reported under no_panic, and its message says what 
 that denies being the leader is reported under sessions, in the category "liveness".
 
 With raft/, sessions also fails if the simulated server drops a request without a response, or if a
-client keeps using a session that has failed. Liveness fails if a client has stopped with requests
-left, and server_complies if a healed member keeps a request waiting forever. The verdict counts
-under "exempt" the requests that still wait at non-members, and the clients that keep being evicted
-after healing.
+client keeps using a session that has failed. And liveness fails if a healed member keeps a request
+waiting forever, or if a client has stopped with requests left. If the leader has appended no entry,
+a waiting request violates only server_complies. The verdict counts under "exempt" the requests that
+still wait at non-members, and the clients that keep being evicted after healing.
 
 Some completed requests are exempt from linearizability. The verdict counts them under "exempt":
   - reads with raft.reads = "stale", unless the scenario sets checks.exempt_stale_reads = false or
@@ -40,9 +40,9 @@ Some completed requests are exempt from linearizability. The verdict counts them
   - mismatches of a compare-and-set on a whole server, after a write to the key whose outcome is
     unknown and whose value no read returns
 
-Any Raft implementation may recover its commit index from disk, and may write bootstrap entries to
-an empty disk and treat them as committed. Other implementations may also do the following, for
-which raft/ violates an invariant, but no property:
+While it starts, any Raft implementation may recover its commit index from disk, or write bootstrap
+entries to an empty disk and treat them as committed. Other implementations may also do the
+following, which only invariants forbid in raft/:
   - append no entry when they become leader, and so commit nothing until a request arrives
   - keep a stale leader hint, and reject requests for reasons of their own
   - as the only voter, become leader without an election or a new term
