@@ -45,7 +45,7 @@ func buildWithBugs(t *testing.T) (binary string, locations map[string]string) {
 	for _, bug := range []struct{ file, function, statement string }{
 		{"raft/snapshot.go", "install", "for s.Index > 0 {}"},
 		{"raft/transfer.go", "onTimeoutNow", "_ = n.log.at(n.log.lastIndex() + 1)"},
-		{"kv/store.go", "execute", `for c.Key == "spin" {}`},
+		{"kv/store.go", "execute", `for c.Key == "spin" {}; if c.Key == "deep" { s.execute(c) }`},
 	} {
 		source := contents(t, filepath.Join(root, bug.file))
 		at := strings.Index(source, ") "+bug.function+"(")
@@ -58,14 +58,31 @@ func buildWithBugs(t *testing.T) (binary string, locations map[string]string) {
 	}
 	replace("sim/limit.go", fmt.Sprintf(
 		`package main
-import "raftkv/sim/internal/system/watchdog"
-func init() { watchdog.Limit = %d }`, shortLimit))
+import ("runtime/debug"; "raftkv/sim/internal/system/watchdog")
+func init() { watchdog.Limit = %d; debug.SetMaxStack(4 << 20) }`, shortLimit))
 	binary = filepath.Join(dir, "sim.exe")
 	build := gobuild.Build{Dir: root, Package: "./sim", Output: binary, Overlay: overlay}
 	if err := build.Run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	return binary, locations
+}
+
+// TestStackOverflowNamesItsRun uses a small stack, which overflows before the watchdog can look at it.
+func TestStackOverflowNamesItsRun(t *testing.T) {
+	binary, at := buildWithBugs(t)
+	t.Chdir(t.TempDir())
+	writeFile(t, "deep.toml", "workload.script = [{at = '1s', client = 'c1', put = 'deep', value = 'v'}]")
+	for _, line := range []string{
+		"deep.toml@71", "replay deep.toml@71", "sweep chaos deep.toml -seeds 71 -j 2", "study deep.toml -seeds 71",
+	} {
+		output, _ := exec.CommandContext(t.Context(), binary, strings.Fields(line)...).CombinedOutput()
+		_, first, _ := strings.Cut(string(output), "\ngoroutine ")
+		first, _, _ = strings.Cut(first, "\n\n")
+		if !strings.Contains(first, "deep with seed 71") || !strings.Contains(first, at["execute"]) {
+			t.Errorf("sim %s: the first goroutine does not name the run and %s:\n%s", line, at["execute"], output)
+		}
+	}
 }
 
 // TestBugsInCoreAreLocated checks what each command prints if raft/ or kv/ hangs or panics.
