@@ -92,7 +92,7 @@ func (s site) expectReportOn(seeds, merge string) {
 	}
 }
 
-const mergeAll = "sim merge lines/*.jsonl"
+const mergeAll = "sim merge sweep-1/*.jsonl"
 
 // TestOneCommand runs the first recipe in the manual's page on shards, with a job array that starts
 // at index 0.
@@ -123,7 +123,7 @@ func TestGNUParallel(t *testing.T) {
 func TestKubernetes(t *testing.T) {
 	deeptest.Only(t, "it runs a sweep in many processes")
 	type named struct{ Name string }
-	type condition struct{ Type string }
+	type condition struct{ Type, Status string }
 	type rule struct {
 		Action          string
 		OnPodConditions []condition
@@ -162,7 +162,7 @@ func TestKubernetes(t *testing.T) {
 		pod.Containers[0].VolumeMounts[0].Name != pod.Volumes[0].Name {
 		t.Errorf("the job is %+v", job)
 	}
-	want := []rule{{"Ignore", []condition{{"DisruptionTarget"}}}}
+	want := []rule{{"Ignore", []condition{{"DisruptionTarget", "True"}}}}
 	if got := job.Spec.PodFailurePolicy.Rules; !reflect.DeepEqual(got, want) {
 		t.Errorf("got the failure policy %+v, want %+v, so that a preemption uses no retry", got, want)
 	}

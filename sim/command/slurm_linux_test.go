@@ -134,7 +134,7 @@ func TestSlurm(t *testing.T) {
 	ended := func() bool { return strings.TrimSpace(slurm(t, "squeue", "-h")) == "" }
 
 	s.run(nil, "sh", "-c", command)
-	waitFor(t, "second shard", func() bool { return linesOf(filepath.Join(s.dir, "lines/2-of-8.jsonl")) > 10 })
+	waitFor(t, "second shard", func() bool { return linesOf(filepath.Join(s.dir, "sweep-1/2-of-8.jsonl")) > 10 })
 	slurm(t, "scancel", "1_2")
 	waitFor(t, "end", ended)
 	out, code := s.run(nil, "sh", "-c", mergeAll+" -json")

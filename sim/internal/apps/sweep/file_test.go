@@ -94,7 +94,7 @@ func TestDamagedFiles(t *testing.T) {
 // readAll returns the intact lines of file and reports whether the reader detected any corruption.
 func readAll(file []byte) (lines [][]byte, noticed bool) {
 	all, err := Kind.Merge([]campaign.Source{source("file", file)})
-	if err != nil {
+	if err != nil || all.Validate() != nil {
 		return nil, true
 	}
 	err = all.Each(func(text []byte) (bool, error) {
@@ -208,6 +208,8 @@ func FuzzReader(f *testing.F) {
 		file = append(append(file, withoutChecksum(line)...), '\n')
 	}
 	f.Add(file)
+	f.Add(append(bytes.Replace(file, []byte(`"canary":`), []byte(`"open_ended":true,"canary":`), 1),
+		`{"jobs":[{"seeds":"1-2","shard":"1/2","done":true}]}`...))
 	f.Add(bytes.Replace(file, []byte(`"shard":"1/1",`), nil, 1))
 	f.Add(asVersion4(f, "old", joined(referenceLines(&p))))
 	f.Fuzz(func(t *testing.T, file []byte) {
@@ -227,7 +229,8 @@ func readAgain(t *testing.T, file []byte) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if again, err := parseLine(campaign.Line(l)); err != nil || !reflect.DeepEqual(again, l) {
+		parseKey(text) // must not panic
+		if again, err := parseSkimmed(campaign.Line(l)); err != nil || !reflect.DeepEqual(again, l) {
 			t.Fatalf("read again it is %+v, not %+v: %v", again, l, err)
 		}
 	}

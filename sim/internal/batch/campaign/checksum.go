@@ -30,14 +30,19 @@ func AddChecksum(object []byte) []byte {
 	const room = len(`,"checksum":"01234567"}` + "\n")
 	body := object[:len(object)-1]
 	line := append(make([]byte, 0, len(body)+room), body...)
-	return fmt.Appendf(line, `,"checksum":"%08x"}`+"\n", crc32.Checksum(body, castagnoli))
+	return appendChecksum(line, body)
+}
+
+// appendChecksum appends to b the text that follows body in its line.
+func appendChecksum(b, body []byte) []byte {
+	return fmt.Appendf(b, `,"checksum":"%08x"}`+"\n", crc32.Checksum(body, castagnoli))
 }
 
 // IsIntact reports whether line is an unmodified result of [AddChecksum]. It detects every
 // single-bit error.
 func IsIntact(line []byte) bool {
 	end := bytes.LastIndexByte(line, ',')
-	return end > 0 && bytes.Equal(line, AddChecksum(append(line[:end:end], '}')))
+	return end > 0 && bytes.Equal(line[end:], appendChecksum(nil, line[:end]))
 }
 
 // normalizeNewline replaces a trailing CRLF, which an editor may have introduced, with LF.

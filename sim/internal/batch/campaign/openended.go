@@ -1,6 +1,9 @@
 package campaign
 
 import (
+	"bytes"
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -17,11 +20,52 @@ func isOpenEnded(p Plan) bool {
 	return ok && open.IsOpenEnded()
 }
 
-// A job describes one of the files that have been read.
+// A job describes the file that one shard has written.
 type job struct {
-	seeds    string
-	shard    Shard
-	finished bool // the file ends with endLine, and none of its lines is damaged
+	Seeds Seeds `json:"seeds"`
+	Shard Shard `json:"shard"`
+	Done  bool  `json:"done"` // the file ends with endLine, and none of its lines is damaged
+}
+
+// A partialEnd replaces endLine in a merged file if some jobs have not finished. It allows a later
+// merge to add them.
+type partialEnd struct {
+	Jobs []job `json:"jobs"`
+}
+
+// parseEnd returns the jobs of a file that ends with line, or nil if line does not mark an end.
+func parseEnd(p Plan, line []byte) []job {
+	if !isOpenEnded(p) {
+		return nil
+	}
+	if bytes.Equal(line, endLine()) {
+		return []job{{p.Shared().Seeds, p.Shared().Shard, true}}
+	}
+	var end partialEnd
+	if !bytes.HasPrefix(line, []byte(`{"jobs":`)) || !IsIntact(line) {
+		return nil
+	}
+	lacksShard := func(j job) bool { return j.Shard == Shard{} }
+	err := json.Unmarshal(line, &end)
+	if err != nil || len(end.Jobs) == 0 || slices.ContainsFunc(end.Jobs, lacksShard) {
+		return nil
+	}
+	return end.Jobs
+}
+
+// mergedEnd returns the last line of the merged file of an open-ended campaign.
+func (l *Lines) mergedEnd() []byte {
+	switch {
+	case l.Unfinished() == "":
+		return endLine()
+	case len(l.empty) > 0:
+		return nil // the job of an empty file is unknown
+	}
+	compare := func(a, b job) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) }
+	jobs := slices.SortedFunc(slices.Values(l.jobs), compare)
+	return Line(partialEnd{slices.CompactFunc(jobs, func(a, b job) bool {
+		return compare(a, b) == 0
+	})})
 }
 
 // Finish records that an open-ended campaign has ended normally. It does nothing for others.
@@ -41,19 +85,11 @@ func (l *Lines) Unfinished() string {
 	if len(l.empty) > 0 {
 		return text.ShellQuote(slices.Min(l.empty)) + " is empty"
 	}
-	exists := map[job]bool{}
-	for _, j := range l.jobs {
-		exists[j] = true
-	}
 	var reasons []string
-	for _, j := range l.jobs {
-		want := job{j.seeds, Shard{1, j.shard.Count}, true}
-		for exists[want] {
-			want.shard.Number++
-		}
-		if want.shard.Number <= want.shard.Count {
+	for _, s := range l.splits() {
+		if shards := s.unfinished(); len(shards) > 0 {
 			reasons = append(reasons, fmt.Sprintf("no intact file shows that shard %v has finished",
-				want.shard))
+				Shard{shards[0].first, s.count}))
 		}
 	}
 	if len(reasons) == 0 {
