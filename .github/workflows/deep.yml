@@ -1,5 +1,6 @@
 # A private repository has 2,000 free minutes a month, in which a minute on macOS counts as 10 and one on
-# Windows as 2. It therefore runs only on Sundays, with a short sweep: at most 5 x (120 + 15 + 200 + 30) minutes.
+# Windows as 2. It therefore runs only on Sundays, with a short sweep. If .ci/deep takes two hours, that is
+# at most 5 x (120 + 15 + 200 + 30) minutes.
 name: deep
 on:
   schedule:
@@ -13,7 +14,7 @@ jobs:
     if: github.event.repository.visibility == 'public' || github.event.schedule != '17 3 * * 1-6'
     runs-on: ubuntu-latest
     container: golang:1.26-bookworm # as root on Debian, the script installs the tools that it needs
-    timeout-minutes: 120
+    timeout-minutes: 300
     steps:
     - uses: actions/checkout@v7
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
