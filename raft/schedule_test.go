@@ -276,7 +276,7 @@ func parseSchedule(text string) (s schedule, err error) {
 
 // TestSavedSchedules replays the schedules in testdata/schedules, each of which once exposed a bug.
 func TestSavedSchedules(t *testing.T) {
-	files, err := filepath.Glob("testdata/schedules/*.txt")
+	files, err := filepath.Glob("testdata/schedules/[^.]*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no schedules: %v", err)
 	}

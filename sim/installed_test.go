@@ -35,7 +35,11 @@ func TestEmbeddedSourceIsComplete(t *testing.T) {
 	for _, p := range packages {
 		for _, name := range slices.Concat(p.sources(), p.EmbedFiles) {
 			file := path.Join(p.dir(), name)
-			if _, err := os.Stat(filepath.Join(unpacked, file)); err != nil {
+			if _, err := os.Stat(filepath.Join(unpacked, file)); strings.HasSuffix(name, "_test.go") {
+				if err == nil {
+					t.Errorf("the test %s is unpacked, so each edit of it makes a new copy of the source", file)
+				}
+			} else if err != nil {
 				t.Errorf("an installed sim cannot compile without %s: add it to go:embed in sim/source.go", file)
 			}
 		}

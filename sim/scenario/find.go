@@ -53,7 +53,7 @@ func Named(name string) (Input, error) {
 // similar to name, or "" if there is none.
 func suggestScenario(name string) string {
 	builtIn := scenarios.All()
-	files, _ := filepath.Glob(filepath.Join(filepath.Dir(name), "*.toml"))
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(name), "[^.]*.toml"))
 	if file := filepath.Clean(name) + ".toml"; slices.Contains(files, file) {
 		name = file
 	}

@@ -6,5 +6,5 @@ import "embed"
 
 // Source holds the bugs, their scenarios, and this file.
 //
-//go:embed source.go *.toml */*.toml
+//go:embed source.go [^.]*.toml [^.]*/[^.]*.toml
 var Source embed.FS

@@ -45,8 +45,8 @@ func TestTopLevel(t *testing.T) {
 
 // hasOnlyTests reports whether dir has Go files, all of which are tests, as a user's own properties do.
 func hasOnlyTests(dir string) bool {
-	files, _ := filepath.Glob(filepath.Join(dir, "*.go"))
-	tests, _ := filepath.Glob(filepath.Join(dir, "*_test.go"))
+	files, _ := filepath.Glob(filepath.Join(dir, "[^.]*.go"))
+	tests, _ := filepath.Glob(filepath.Join(dir, "[^.]*_test.go"))
 	return len(tests) > 0 && len(tests) == len(files)
 }
 

@@ -226,7 +226,7 @@ func blindStages() (stages []Stage) {
 
 // otherScenarios returns the scenarios written for other bugs, excluding the scenario of b.
 func (b *Bug) otherScenarios(root string) (scenarios []string, err error) {
-	files, err := fs.Glob(os.DirFS(root), Dir+"/"+huntsDir+"/*"+extension)
+	files, err := fs.Glob(os.DirFS(root), Dir+"/"+huntsDir+"/[^.]*"+extension)
 	for _, file := range files {
 		if name := huntsDir + "/" + filepath.Base(file); name != b.Scenario {
 			scenarios = append(scenarios, name)
@@ -242,6 +242,9 @@ func sourceHash(root string) (string, error) {
 	read := func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !isSource(name) && filepath.Ext(name) != extension {
 			return err
+		}
+		if strings.HasPrefix(d.Name(), ".") { // such as an editor's lock
+			return nil
 		}
 		text, err := os.ReadFile(name)
 		fmt.Fprintf(hash, "%s %d\n%s", filepath.Base(name), len(text), text)
@@ -269,7 +272,7 @@ func hashPackages(w io.Writer, module fs.FS, dirs ...string) error {
 	// A string that only looks like an import is harmless.
 	importPath := regexp.MustCompile("[\"`]raftkv(/[^\"`]+)?[\"`]")
 	for i := 0; i < len(dirs); i++ {
-		names, _ := fs.Glob(module, path.Join(dirs[i], "*.go"))
+		names, _ := fs.Glob(module, path.Join(dirs[i], "[^.]*.go"))
 		for _, name := range names {
 			if !isSource(name) {
 				continue

@@ -86,7 +86,7 @@ const extension = ".toml"
 // Read returns the bugs of the source tree at root, sorted by name, and an error for each file that
 // cannot be read.
 func Read(root string) (bugs []Bug, err error) {
-	files, _ := fs.Glob(os.DirFS(root), Dir+"/*"+extension)
+	files, _ := fs.Glob(os.DirFS(root), Dir+"/[^.]*"+extension)
 	if len(files) == 0 {
 		return nil, fmt.Errorf("zoo: no bugs found in %s; want the root of the source tree", root)
 	}

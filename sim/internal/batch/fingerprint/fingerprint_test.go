@@ -13,6 +13,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -59,6 +60,9 @@ func TestWhatCounts(t *testing.T) {
 	const comparison = "m.Term < n.CurrentTerm"
 	found := false
 	for name, file := range read(t, raft.Source) {
+		if !isSource(name) {
+			continue
+		}
 		data := string(file.Data)
 		for _, test := range []struct {
 			data    string
@@ -137,6 +141,45 @@ func TestImportsFromOtherDirectories(t *testing.T) {
 			if got := trees.hasImportsOf(files); got != want {
 				t.Errorf("raft/%s imports %s: the source is complete: %t, want %t", importer, imported, got, want)
 			}
+		}
+	}
+}
+
+func TestShortNamesAreEmbedded(t *testing.T) {
+	names := map[string]bool{
+		"x.go": true, "t.go": true, "ast.go": true, "rest.go": true, "test.go": true, "api/t.go": true,
+		".#raft.go": false, "api/._doc.go": false,
+	}
+	for dir, source := range map[string]fs.FS{"raft": raft.Source, "kv": kv.Source} {
+		files := read(t, source)
+		for name := range names {
+			files[name] = &fstest.MapFile{Data: []byte("package p")}
+		}
+		kept := embedded(t, files)
+		for name, want := range names {
+			if got := kept[name] != nil; got != want {
+				t.Errorf("%s/%s is embedded: %t, want %t", dir, name, got, want)
+			}
+		}
+	}
+}
+
+func TestHasBuildConstraint(t *testing.T) {
+	for _, test := range []struct {
+		name, start string
+		want        bool
+	}{
+		{"on.go", "//go:build eager\n", true},
+		{"api/off.go", "// A comment.\r\n\r\n//go:build\t!eager\r\n", true},
+		{"old.go", "// +build eager\n", true},
+		{"log_" + runtime.GOOS + ".go", "", true},
+		{"log_" + runtime.GOARCH + ".go", "", true},
+		{"slow_test.go", "//go:build slow\n", false},
+		{"follower_reads.go", "// build a request", false},
+	} {
+		files := fstest.MapFS{test.name: {Data: []byte(test.start + "\npackage p")}}
+		if got := hasBuildConstraint(files); got != test.want {
+			t.Errorf("%s with %q: got %t, want %t", test.name, test.start, got, test.want)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func temporaryBuildCache() string {
 
 var goDirective = regexp.MustCompile(`(?m)^go \S+`)
 
-// readTrees returns the files of a complete module by their slash-separated paths.
+// readTrees returns the files of a complete module, without tests, by their slash-separated paths.
 func readTrees(trees []Tree) (map[string][]byte, error) {
 	if len(trees) == 0 {
 		return nil, ErrNoSource
@@ -147,7 +147,7 @@ func readTrees(trees []Tree) (map[string][]byte, error) {
 	}
 	for _, t := range trees {
 		err := fs.WalkDir(t.Files, ".", func(name string, entry fs.DirEntry, err error) error {
-			if err == nil && !entry.IsDir() {
+			if err == nil && !entry.IsDir() && !strings.HasSuffix(name, "_test.go") {
 				files[path.Join(t.Dir, name)], err = fs.ReadFile(t.Files, name)
 			}
 			return err
