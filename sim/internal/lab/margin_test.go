@@ -94,3 +94,43 @@ func TestVerdict_ReportsFaultTolerance(t *testing.T) {
 		golden.Printf(t, "%s: %s\n\t%q", test.name, got, r.marginText())
 	}
 }
+
+// TestMargin_PredictsTheEffectOfOneMoreCrash crashes n2 while n3 is slow. The cluster must stop for
+// seconds if and only if it has no fault tolerance at that time in a run without the crash.
+func TestMargin_PredictsTheEffectOfOneMoreCrash(t *testing.T) {
+	const restart = `{at="2s",do="restart",node="n3",for="3s"},`
+	for _, test := range []struct {
+		name, faults   string
+		second, margin int
+	}{
+		{"slow-follower.toml", "", 10, 0}, {"slow-disk.toml", "", 8, 0}, {"far-follower.toml", "", 8, 1},
+		{"slow-restart.toml", restart, 9, 0}, {"slow-restart.toml", restart, 27, 1},
+	} {
+		margin := -1
+		for _, m := range runFigure(t, test.name).Numbers.Margins {
+			if m.From.Sub(0) <= vtime.Duration(test.second)*vtime.Second {
+				margin = m.More
+			}
+		}
+		crash := fmt.Sprintf(`fault=[%s{at="%ds",do="crash",node="n2",for="5s"}]`, test.faults, test.second)
+		outage := runFigure(t, test.name, crash).Unavailable
+		if margin != test.margin || (outage > 2*vtime.Second) != (test.margin == 0) {
+			t.Errorf("%+v: got a margin of %d, and an outage of %v after the crash", test, margin, outage)
+		}
+	}
+}
+
+func TestMinMargin_IsUnmetOnlyIfALagExceedsEveryElectionTimeout(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		set  []string
+		want Status
+	}{
+		{"slow-follower.toml", nil, Unmet}, {"slow-disk.toml", nil, Unmet}, {"far-follower.toml", nil, Pass},
+		{"slow-follower.toml", []string{`server=[{name="n2",election_timeout="30s..40s"}]`}, Pass},
+	} {
+		if got := runFigure(t, test.name, test.set...).Status; got != test.want {
+			t.Errorf("%s %v: got %v, want %v", test.name, test.set, got, test.want)
+		}
+	}
+}
