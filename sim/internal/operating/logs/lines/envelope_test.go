@@ -227,3 +227,17 @@ func TestEnvelope_KeepsWarningThatResemblesOutput(t *testing.T) {
 		}
 	}
 }
+
+func TestEnvelope_DatesALineByTheCollectorsTime(t *testing.T) {
+	const others = `{"created":"2020-01-01T00:00:00Z","labels":{"time":"2020-01-02T00:00:00Z"},`
+	want := time.Date(2021, 1, 1, 0, 0, 0, 5e8, time.UTC)
+	for _, field := range []string{
+		`"time":"2021-01-01T00:00:00.5Z"`, `"timestamp": "2021-01-01T01:00:00.5+01:00"`,
+		`"@timestamp":"2021-01-01T00:00:00.5Z"`, `"date":1609459200.5`, `"time":3,"date":"2021-01-01T00:00:00.5Z"`,
+	} {
+		facts := read(t, others+`"log":"==> Starting Consul agent...",`+field+"}\n").Facts
+		if len(facts) != 1 || !facts[0].At.Equal(want) {
+			t.Errorf("%s: got %+v, want a start at %v", field, facts, want)
+		}
+	}
+}
