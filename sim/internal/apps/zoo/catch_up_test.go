@@ -71,3 +71,14 @@ func TestFailureThatDoesNotRepeatIsNondeterministic(t *testing.T) {
 		t.Errorf("got %v, want exit code 4:\n%s", err, output)
 	}
 }
+
+// TestShrink_SaysThatAFailureDidNotRepeat has a bug that only the first or the second run of a process meets.
+func TestShrink_SaysThatAFailureDidNotRepeat(t *testing.T) {
+	const handler = "func (n *Node) onTimeoutNow(out *output) {\n"
+	for run, code := range map[string]int{"1": 0, "2": 2} {
+		p := built(t, &Bug{Name: "panics once", Changes: []Change{{"raft/transfer.go", handler,
+			"var runs int\n\n" + handler + "if runs++; runs == " + run + " { panic(1) }\n"}}})
+		const shrink = `shrink default@1 -q -events 20000 -set fault=[{at="50ms",do="transfer_leader",node="n2"}]`
+		p.expectExit(t, shrink, code, "did not repeat")
+	}
+}
