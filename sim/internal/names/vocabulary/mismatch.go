@@ -23,7 +23,6 @@ func Mismatch(got, want string, shown int) string {
 		}
 		return fmt.Sprintf("; in full, that is %s instead of %s", whole(got), whole(want))
 	}
-	return fmt.Sprintf("; the actual value has %d bytes and the expected one %d, and they first "+
-		"differ at offset %d: %+.*q instead of %+.*q", len(got), len(want), at, excerpt, got[at:],
-		excerpt, want[at:])
+	return fmt.Sprintf("; the values have %d and %d bytes, and first differ at offset %d: "+
+		"%+.*q instead of %+.*q", len(got), len(want), at, excerpt, got[at:], excerpt, want[at:])
 }

@@ -19,6 +19,7 @@ func TestFirstDifference(t *testing.T) {
 		}
 		return inspect.ContentsOf(store)
 	}
+	long := strings.Repeat("v", 200)
 	for _, test := range []struct {
 		a, b inspect.Contents
 		want []string // in this order
@@ -27,6 +28,8 @@ func TestFirstDifference(t *testing.T) {
 			[]string{`"b"`, `"2"`, "A", `"9"`, "B"}},
 		{contents(put("c", "3")), contents(put("b", "2"), put("c", "3")), []string{`"b"`, "A", `"2"`, "B"}},
 		{contents(put("c", "3")), contents(), []string{`"c"`, `"3"`, "A", "B"}},
+		{contents(put("a", long+"x")), contents(put("a", long+"y")), []string{"A", "B", "200", `"x"`, `"y"`}},
+		{contents(put("a", long[:38]+"xvv")), contents(put("a", long[:38]+"yvv")), []string{"A", "B", "xvv", "yvv"}},
 		{contents(kv.Command{Op: kv.OpenSession}), contents(), []string{"1", "A", "0", "B"}},
 	} {
 		got := inspect.FirstDifference(test.a, test.b, "A", "B")
