@@ -73,6 +73,27 @@ func TestRecommendationsUnderFaults(t *testing.T) {
 	}
 }
 
+func TestShortTimeout_OmitsMoreOnlyIfItsLoadEndsInTheOutage(t *testing.T) {
+	r := studyOf(t, figureCases+"impatient.toml", DefaultMetric, "1-5", "workload.timeout=50ms,1s")
+	if r.choice != 1 || !r.Rows[0].omitsMore {
+		t.Errorf("want 1s, because 50ms omits more: %s", r.Summary())
+	}
+	r = studyOf(t, figureCases+"frozen-leader.toml", DefaultMetric, "1-20", "workload.timeout=200ms,10s")
+	if r.choice != 0 {
+		t.Errorf("want 200ms: %s", r.Summary())
+	}
+}
+
+func TestStudy_ReportsAMinorityOfRunsWithoutALeader(t *testing.T) {
+	r := studyOf(t, figureCases+"distant.toml", DefaultMetric, "1-20")
+	for _, g := range r.Rows[0].remarks {
+		if g.Kind == "no leader" && g.Runs < 10 && len(r.remarkWarnings()) > 0 {
+			return
+		}
+	}
+	t.Errorf(`got the remarks %+v, want "no leader" in fewer than half of the runs`, r.Rows[0].remarks)
+}
+
 func TestRandomOmissionsExcludeNothing(t *testing.T) {
 	r := studyOf(t, figureCases+"dies.toml", "longest", "21-30", "storage.fsync=1ms,100ms", "fault=[]", "duration=3s",
 		"network.loss=0.002", "workload.think_time=10ms")
