@@ -141,8 +141,8 @@ func (e *explorer) after(from *state, m move, s *step) state {
 // repeats reports whether message m may be delivered any number of times. If the scope does not
 // limit timeouts, pre-vote messages may always repeat, because a server can send the same ones
 // indefinitely.
-func (e *explorer) repeats(m uint32) bool {
-	t := e.messages[m].Type
-	isEndless := e.scope.Timeouts == 0 && !e.exact
-	return e.scope.Copies || isEndless && (t == raft.PreVote || t == raft.PreVoteResponse)
+func (s *stepTable) repeats(m uint32) bool {
+	t := s.messages[m].Type
+	isEndless := s.scope.Timeouts == 0 && !s.exact
+	return s.scope.Copies || isEndless && (t == raft.PreVote || t == raft.PreVoteResponse)
 }
