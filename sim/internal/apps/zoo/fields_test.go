@@ -23,7 +23,7 @@ var addedFields = []Change{
 		"Commits map[ServerID]Index; Backers []ServerID; Padding string"),
 }
 
-func atStart(code string) Change {
+func whenStarting(code string) Change {
 	return insertAfter("raft/raft.go", "n.snapshot = durable.Snapshot", code)
 }
 
@@ -60,7 +60,7 @@ var fieldEdits = []struct {
 	{"correct", []Change{
 		// The commit index travels in a map that the leader reuses and the follower clears.
 		nodeField("commits map[ServerID]Index"),
-		atStart("n.commits = map[ServerID]Index{}"),
+		whenStarting("n.commits = map[ServerID]Index{}"),
 		insertAfter("raft/replication.go", "m.LeaderCommit = n.commitIndex",
 			"n.commits[0] = n.commitIndex; m.Commits = n.commits"),
 		{"raft/append.go", "n.commitThrough(min(m.LeaderCommit, verified), out)", `
@@ -68,11 +68,11 @@ var fieldEdits = []struct {
 			n.commitThrough(min(m.Commits[0], verified), out); clear(m.Commits)`},
 		// A restart takes the vote from a new field, and derives another.
 		insertAfter("raft/election.go", "n.VotedFor = m.From", "n.Ballot.In, n.Ballot.For = m.Term, m.From"),
-		atStart("if n.VotedFor != None && n.VotedFor != n.id { n.VotedFor = n.Ballot.For }; n.Cluster = 1"),
+		whenStarting("if n.VotedFor != None && n.VotedFor != n.id { n.VotedFor = n.Ballot.For }; n.Cluster = 1"),
 		// The node has a closure over itself, and a pointer to a package variable.
 		nodeField("self func() *Node; policy *int"),
 		insertAfter("raft/accessors.go", "package raft", "var classic int"),
-		atStart("n.self, n.policy = func() *Node { return n }, &classic"),
+		whenStarting("n.self, n.policy = func() *Node { return n }, &classic"),
 		votesAgainIf("n.self() != n || n.policy != &classic"),
 	}, []fieldVerdict{
 		{"sweep stress -seeds 1-60", 0, ""}, {oneElection + " -crashes 1", 0, "Options.Eager"}, {fromElection, 0, ""},
@@ -83,7 +83,7 @@ var fieldEdits = []struct {
 	}, []fieldVerdict{{oneElection, 1, "elected_by_majority"}, {fromElection, 1, "elected_by_majority"}}},
 	{"wrong field restores the vote", []Change{
 		atVoteRequest("n.Asked = m.From"),
-		atStart("if n.Asked != None && n.VotedFor != None { n.VotedFor = n.Asked }"),
+		whenStarting("if n.Asked != None && n.VotedFor != None { n.VotedFor = n.Asked }"),
 	}, []fieldVerdict{{oneElection + " -crashes 1", 1, "durability"}}},
 	{"unbounded counter", []Change{
 		nodeField("asked int"), atVoteRequest("n.asked++"), votesAgainIf("n.asked > 100_000"),
@@ -91,16 +91,16 @@ var fieldEdits = []struct {
 	{"counter on the disk", []Change{atTimeout("n.Cluster++")}, []fieldVerdict{{oneElection, 3, "HardState.Cluster"}}},
 	{"counter, and a map that only n3 uses", []Change{
 		nodeField("timeouts int; asked map[ServerID]int"), atTimeout("n.timeouts++"),
-		atStart("n.asked = map[ServerID]int{}"), atVoteRequest("if n.id == 3 { n.asked[m.From]++ }"),
+		whenStarting("n.asked = map[ServerID]int{}"), atVoteRequest("if n.id == 3 { n.asked[m.From]++ }"),
 		votesAgainIf("n.asked[candidate] > 2"),
 	}, []fieldVerdict{{oneElection + " -copies", 1, "vote_once"}}},
 	{"state in a closure", []Change{
-		nodeField("count func() int"), atStart("calls := 0; n.count = func() int { calls++; return calls }"),
+		nodeField("count func() int"), whenStarting("calls := 0; n.count = func() int { calls++; return calls }"),
 		votesAgainIf("n.count() > 3"),
 	}, []fieldVerdict{{oneElection + " -copies", 3, "Node.count"}}},
 	{"fields that the simulator cannot set", []Change{
 		insertAfter("raft/replication.go", "e.Term = n.CurrentTerm", "e.Sum = 1"),
-		atStart(`for _, e := range durable.Entries { if e.Sum != 1 { panic("bad checksum") } }`),
+		whenStarting(`for _, e := range durable.Entries { if e.Sum != 1 { panic("bad checksum") } }`),
 		insertAfter("kv/command.go", "type Command struct {", "TTL int"),
 	}, []fieldVerdict{
 		{"power-loss@1", 0, ""},
