@@ -69,11 +69,11 @@ var fieldEdits = []struct {
 		// A restart takes the vote from a new field, and derives another.
 		insertAfter("raft/election.go", "n.VotedFor = m.From", "n.Ballot.In, n.Ballot.For = m.Term, m.From"),
 		whenStarting("if n.VotedFor != None && n.VotedFor != n.id { n.VotedFor = n.Ballot.For }; n.Cluster = 1"),
-		// The node has a closure over itself, and a pointer to a package variable.
-		nodeField("self func() *Node; policy *int"),
+		// The node has a function, and a pointer to a package variable.
+		nodeField("self func(*Node) *Node; policy *int"),
 		insertAfter("raft/accessors.go", "package raft", "var classic int"),
-		whenStarting("n.self, n.policy = func() *Node { return n }, &classic"),
-		votesAgainIf("n.self() != n || n.policy != &classic"),
+		whenStarting("n.self, n.policy = func(n *Node) *Node { return n }, &classic"),
+		votesAgainIf("n.self(n) != n || n.policy != &classic"),
 	}, []fieldVerdict{
 		{"sweep stress -seeds 1-60", 0, ""}, {oneElection + " -crashes 1", 0, "Options.Eager"}, {fromElection, 0, ""},
 	}},
@@ -98,6 +98,11 @@ var fieldEdits = []struct {
 		nodeField("count func() int"), whenStarting("calls := 0; n.count = func() int { calls++; return calls }"),
 		votesAgainIf("n.count() > 3"),
 	}, []fieldVerdict{{oneElection + " -copies", 3, "Node.count"}}},
+	{"state in a closure that no sample reaches", []Change{
+		nodeField("tired func() bool"),
+		whenStarting("calls := 0; n.tired = func() bool { calls++; return calls > 99 }"),
+		votesAgainIf("n.tired()"),
+	}, []fieldVerdict{{oneElection + " -copies", 3, "tired"}}},
 	{"fields that the simulator cannot set", []Change{
 		insertAfter("raft/replication.go", "e.Term = n.CurrentTerm", "e.Sum = 1"),
 		whenStarting(`for _, e := range durable.Entries { if e.Sum != 1 { panic("bad checksum") } }`),

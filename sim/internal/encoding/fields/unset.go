@@ -36,7 +36,7 @@ func hint(names []string, cause, remedy string) []string {
 func Unsupported() []string {
 	return hint(
 		names(raft.Membership{}, raft.LogState{}, raft.Loss{}, raft.Persistence{}, raft.Durable{}),
-		"The simulator does not preserve", "move the field to HardState, Entry, or Message")
+		"The simulator does not preserve", "move each such field to HardState, Entry, or Message")
 }
 
 // UnsetInSnapshots returns a hint about the added fields of the snapshots that a file makes.
