@@ -5,15 +5,11 @@ import "fmt"
 // Mismatch returns a clause that shows where two values differ, for a message that quotes at most
 // shown bytes of each. It returns "" if the values are equal, or if those bytes already differ.
 func Mismatch(got, want string, shown int) string {
-	at := 0
-	for at < min(len(got), len(want)) && got[at] == want[at] {
-		at++
-	}
-	if got == want || at < shown {
+	if got == want || commonPrefix(got, want) < shown {
 		return ""
 	}
 	// A short value may be the abbreviation of a very long one, in which offsets mean nothing.
-	const short, excerpt = 100, 16
+	const short = 100
 	if min(len(got), len(want)) <= short {
 		whole := func(value string) string {
 			if len(value) > short {
@@ -23,6 +19,21 @@ func Mismatch(got, want string, shown int) string {
 		}
 		return fmt.Sprintf("; in full, that is %s instead of %s", whole(got), whole(want))
 	}
+	return MismatchOffset(got, want)
+}
+
+// MismatchOffset returns a clause that shows the first difference between two complete values.
+func MismatchOffset(a, b string) string {
+	const excerpt = 16
+	at := commonPrefix(a, b)
 	return fmt.Sprintf("; the values have %d and %d bytes, and first differ at offset %d: "+
-		"%+.*q instead of %+.*q", len(got), len(want), at, excerpt, got[at:], excerpt, want[at:])
+		"%+.*q versus %+.*q", len(a), len(b), at, excerpt, a[at:], excerpt, b[at:])
+}
+
+// commonPrefix returns the number of bytes with which both a and b begin.
+func commonPrefix(a, b string) (n int) {
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return n
 }
