@@ -2,13 +2,11 @@ package zoo
 
 import (
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
@@ -192,18 +190,7 @@ func TestAsymmetricEdit_AgreesWithNaiveSearch(t *testing.T) {
 	needGo(t)
 	b := Bug{Changes: []Change{insertAfter("raft/commit.go", "index := n.majorityIndexOf(n.membership.Voters)",
 		"index = max(index, n.followers[3].matchIndex)")}}
-	source, err := filepath.Abs(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	overlay, err := b.Overlay(source, t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	file, err := gobuild.WriteOverlay(t.TempDir(), overlay)
-	if err != nil {
-		t.Fatal(err)
-	}
+	file := overlayFile(t, &b)
 	const test = "TestExplore_AgreesWithNaiveSearch"
 	output, err := exec.Command("go", "test", "-overlay", file, "-v", "-run", test, "../explore").CombinedOutput()
 	if err != nil || !strings.Contains(string(output), "--- PASS: "+test) {

@@ -38,6 +38,21 @@ func TestLeaseSearchesDetectBugs(t *testing.T) {
 // requireFailingTest checks that the given test of a package fails with bug b.
 func requireFailingTest(t *testing.T, b *Bug, pkg, test string, flags ...string) {
 	t.Helper()
+	file := overlayFile(t, b)
+	binary := filepath.Join(t.TempDir(), "test.exe")
+	if out, err := exec.Command("go", "test", "-c", "-o", binary, "-overlay", file, pkg).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	cmd := exec.Command(binary, append(flags, "-test.run=^"+test+"$")...)
+	cmd.Dir = t.TempDir() // a property saves its failure
+	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), "--- FAIL: "+test) {
+		t.Errorf("%s does not detect the bug:\n%s", test, out)
+	}
+}
+
+// overlayFile returns a file for the -overlay flag of the go command that applies bug b.
+func overlayFile(t *testing.T, b *Bug) string {
+	t.Helper()
 	source, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)
@@ -50,13 +65,5 @@ func requireFailingTest(t *testing.T, b *Bug, pkg, test string, flags ...string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	binary := filepath.Join(t.TempDir(), "test.exe")
-	if out, err := exec.Command("go", "test", "-c", "-o", binary, "-overlay", file, pkg).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	cmd := exec.Command(binary, append(flags, "-test.run=^"+test+"$")...)
-	cmd.Dir = t.TempDir() // a property saves its failure
-	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), "--- FAIL: "+test) {
-		t.Errorf("%s does not detect the bug:\n%s", test, out)
-	}
+	return file
 }
