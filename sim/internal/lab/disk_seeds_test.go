@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/raft"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -28,5 +30,46 @@ func TestRareDiskFaults(t *testing.T) {
 	}
 	if got := run("full-disks", 8460459489); !strings.Contains(got, "n1 n2 n3 with a full") {
 		t.Errorf("the excuse of full-disks does not name the disks: %q", got)
+	}
+}
+
+// TestLostLog_CountsAfterAFailedStart damages the disk of n3, whose next start recovers the disk but
+// cannot restore the snapshot. If n3 has lost entries, only n1 has them.
+func TestLostLog_CountsAfterAFailedStart(t *testing.T) {
+	const text = `
+num_nodes = 3
+duration = "1s"
+heal = ["n2", "n3"]
+raft = {first_leader = "n1", snapshot_every = 10, check_quorum = false}
+workload = {requests_per_client = 10}
+fault = [
+  {do = "isolate", at = "50ms", node = "n2"},
+  {do = "rot", at = "700ms", node = "n3"},
+  {do = "fail_restore", at = "750ms", node = "n3"},
+  {do = "crash", at = "800ms", node = "n3", for = "10ms"},
+  {do = "rot", at = "900ms", node = "n1"},
+]
+`
+	s := parse(t, "restricted", text)
+	unrestricted := parse(t, "unrestricted", text+"storage.unrestricted = true")
+	losses := 0
+	for seed := range uint64(shortSeeds) {
+		all := recordRun(t, s, seed)
+		if len(all.of(record.LogLost).at(3).during(1000*ms, 1001*ms)) == 0 {
+			continue // n3 has lost nothing, or has started at once because it has lost its snapshot
+		}
+		losses++
+		if len(all.of(record.Damaged).at(1)) != 0 {
+			t.Errorf("seed %d: a majority of the disks is damaged", seed)
+		}
+		if got := all.of(record.Healed)[0].Servers; got != raft.Servers(3) {
+			t.Errorf("seed %d: %v healed, want n1 as well", seed, got)
+		}
+		if r := new(Lab).Run(unrestricted, seed, nil); r.Status != Pass || len(r.Excused) != 1 {
+			t.Errorf("seed %d, unrestricted: got %v with %v, want a pass with one excuse", seed, r.Status, r.Excused)
+		}
+	}
+	if losses == 0 {
+		t.Error("n3 never lost an entry")
 	}
 }

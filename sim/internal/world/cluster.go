@@ -3,6 +3,7 @@ package world
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/claims"
+	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -126,7 +127,10 @@ func (c *cluster) damaged() raft.ServerSet {
 	damaged := c.ruined
 	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
 		s := &c.servers[id]
-		if s.Disk().IsDamaged() || s.HasFilesAtRisk() || s.LogLoss() != (raft.Loss{}) {
+		// The last process of a server that is down may not have seen the loss.
+		lacksEntries := s.LogLoss() != raft.Loss{} ||
+			s.State() == server.Down && disk.LacksEntries(s.Disk())
+		if s.Disk().IsDamaged() || s.HasFilesAtRisk() || lacksEntries {
 			damaged = damaged.With(id)
 		}
 	}

@@ -209,6 +209,10 @@ func IsCorrupt(d *Disk) bool {
 		d.boundaries.slots[0].isCorrupt() || d.boundaries.slots[1].isCorrupt()
 }
 
+// LacksEntries reports whether d records a loss of log entries that has not been repaired.
+// [Disk.Recover] replaces corrupt data with such a record, even if the server then fails to start.
+func LacksEntries(d *Disk) bool { return d.latest.hardState.Lacks != raft.Loss{} }
+
 // Wipe erases everything on the disk, including both boundaries.
 func (d *Disk) Wipe() {
 	d.chain.reset()
