@@ -101,6 +101,19 @@ var fieldEdits = []struct {
 		whenStarting("calls := 0; n.tired = func() bool { calls++; return calls > 99 }"),
 		votesAgainIf("n.tired()"),
 	}, []fieldVerdict{{oneElection + " -copies", 3, "tired"}}},
+	{"a closure in an interface", []Change{
+		nodeField("tired any"),
+		whenStarting("calls := 0; n.tired = func() bool { calls++; return calls > 99 }"),
+		votesAgainIf("n.tired.(func() bool)()"),
+	}, []fieldVerdict{{oneElection + " -copies", 3, "tired"}}},
+	{"a closure that is created on first use", []Change{
+		nodeField("tired func() bool"),
+		insertAfter("raft/accessors.go", "package raft", `func (n *Node) isTired() bool {
+			if calls := 0; n.tired == nil { n.tired = func() bool { calls++; return calls > 99 } }
+			return n.tired()
+		}`),
+		votesAgainIf("n.VotedFor != None && n.isTired()"),
+	}, []fieldVerdict{{oneElection + " -copies", 3, "tired"}}},
 	{"fields that the simulator cannot set", []Change{
 		insertAfter("raft/replication.go", "e.Term = n.CurrentTerm", "e.Sum = 1"),
 		whenStarting(`for _, e := range durable.Entries { if e.Sum != 1 { panic("bad checksum") } }`),
