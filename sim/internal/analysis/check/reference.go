@@ -29,7 +29,7 @@ that denies being the leader is reported under sessions, in the category "livene
 With raft/, sessions also fails if the simulated server drops a request without a response, or if a
 client keeps using a session that has failed. And liveness fails if a healed member keeps a request
 waiting forever, or if a client has stopped with requests left. If the leader has appended no entry,
-a request that waits for its own entry violates only server_complies. The verdict counts under
+a request that needs another commit violates only server_complies. The verdict counts under
 "exempt" the requests that still wait at non-members, and the clients that keep being evicted after
 healing.
 
