@@ -73,3 +73,25 @@ fault = [
 		t.Error("n3 never lost an entry")
 	}
 }
+
+func TestUnrestrictedDamage_AccusesNoCorrectCode(t *testing.T) {
+	for _, test := range []struct {
+		what, scenario, protocol string
+		seed                     uint64
+	}{
+		{"a damaged voter must heal", "membership-storm", "raft", 545},
+		{"a follower silently loses an acknowledged entry", "membership-storm", "raft", 783},
+		{"no healed server can be a candidate", "disk-storm", "multipaxos", 802},
+		{"every acceptor of a new configuration is damaged", "membership-storm", "multipaxos", 818},
+	} {
+		s := builtInWith(t, test.scenario, "protocol="+test.protocol, "heal=core",
+			"storage.unrestricted=true", "storage.rot=0.05", "nemesis.kinds.rot=3",
+			faults(`do="fail_restore",at="500ms",node="n1"`, `do="fail_restore",at="1s",node="n2"`,
+				`do="fail_restore",at="1700ms",node="n3"`))
+		r := new(Lab).Run(s, test.seed, nil)
+		if r.Violation != nil || len(r.BrokenAssumptions) != 0 {
+			t.Errorf("%s: got %+v and the broken assumptions %q, want neither", test.what, r.Violation,
+				r.BrokenAssumptions)
+		}
+	}
+}
