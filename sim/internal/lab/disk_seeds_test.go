@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -88,10 +89,47 @@ func TestUnrestrictedDamage_AccusesNoCorrectCode(t *testing.T) {
 			"storage.unrestricted=true", "storage.rot=0.05", "nemesis.kinds.rot=3",
 			faults(`do="fail_restore",at="500ms",node="n1"`, `do="fail_restore",at="1s",node="n2"`,
 				`do="fail_restore",at="1700ms",node="n3"`))
-		r := new(Lab).Run(s, test.seed, nil)
-		if r.Violation != nil || len(r.BrokenAssumptions) != 0 {
-			t.Errorf("%s: got %+v and the broken assumptions %q, want neither", test.what, r.Violation,
-				r.BrokenAssumptions)
+		if r := new(Lab).Run(s, test.seed, nil); r.Violation != nil {
+			t.Errorf("%s: got %+v, want no violation", test.what, r.Violation)
+		}
+	}
+}
+
+// hiddenDamage often makes n2 restart without its acknowledged entries, and without noticing that.
+const hiddenDamage = `
+num_nodes = 3
+duration = "1s"
+raft.first_leader = "n1"
+storage.unrestricted = true
+fault = [
+  {do = "rot", at = "400ms", node = "n2"},
+  {do = "rot", at = "410ms", node = "n2"},
+  {do = "rot", at = "420ms", node = "n2"},
+  {do = "crash", at = "500ms", node = "n2", for = "10ms"},
+]
+`
+
+func TestHiddenDamage_ExcusesAFollowerThatCannotCatchUp(t *testing.T) {
+	for _, keys := range []string{
+		"workload.requests_per_client = 10",
+		`heal = ["n1", "n2"]
+workload = {requests_per_client = 1000, think_time = "1s", after_heal = 1000}`,
+	} {
+		s, count := parse(t, "hidden", hiddenDamage+keys), 0
+		for seed := range uint64(30) {
+			var l Lab
+			if r := l.Run(s, seed, nil); r.Violation != nil {
+				t.Errorf("%s, seed %d: got %+v, want no violation", keys, seed, r.Violation)
+			}
+			if l.firstLie.Event != 0 {
+				t.Errorf("%s, seed %d: the damage is attributed to storage.lie_sync", keys, seed)
+			}
+			if l.checker.Status(check.Liveness) == check.Excused {
+				count++
+			}
+		}
+		if count == 0 {
+			t.Errorf("%s: liveness was required in every run, want it to be excused in some", keys)
 		}
 	}
 }
