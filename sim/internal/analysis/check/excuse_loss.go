@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 
 	raft "raftkv/raft/api"
@@ -24,8 +25,9 @@ func (c *livenessChecker) silentLossExcuse() string {
 		}
 	}
 	_, canCommit := majority(running&^stuck, c.tree.membership(leader.tip()))
-	hasConverged := behind == 0 && c.missingLeader() == "" && c.uncommitted() == ""
-	if stuck == 0 || canCommit && !hasConverged {
+	unmet := cmp.Or(c.missingLeader(), c.waitingReads(), c.unfinishedChange(), c.uncommitted(),
+		c.service.idle)
+	if stuck == 0 || canCommit && (behind != 0 || unmet != "") {
 		return ""
 	}
 	return fmt.Sprintf("silent disk damage on %v erased entries that were acknowledged to %v",
@@ -34,11 +36,13 @@ func (c *livenessChecker) silentLossExcuse() string {
 
 // hasLostMatch reports whether silent damage has left s without the last entry that it acknowledged
 // to leader. The leader need not send that entry again, because matchIndex only increases
-// (Figure 2). The result is false if s has reported a loss, or has been sent a later snapshot.
+// (Figure 2). The result is false if s has reported a loss, or if a later snapshot must replace its
+// log because the leader has sent one or has compacted the next entry.
 func (c *livenessChecker) hasLostMatch(s, leader *serverView) bool {
 	f := &c.catchUp.followers[s.id]
-	mustRecover := s.mayHaveLostEntries(leader.leadsTerm) || f.snapshotIndex > f.matchIndex
-	if s.disk.lostThrough == 0 || mustRecover {
+	isDamaged := s.disk.lostThrough != 0 && f.matchIndex <= f.lostThrough
+	getsSnapshot := max(f.snapshotIndex, leader.disk.newest().base) > f.matchIndex
+	if !isDamaged || getsSnapshot || s.mayHaveLostEntries(leader.leadsTerm) {
 		return false
 	}
 	if log := leader.log.find(f.matchIndex); log != nil {

@@ -31,6 +31,13 @@ func TestSilentLoss_ExcusesLivenessOnlyIfTheLeaderCountsTheEntry(t *testing.T) {
 			s.message(record.Sent, raft.InstallSnapshot, n1, n2, record.Record{Index: through, EntryTerm: 1})
 		}
 	}
+	compacts := func(through raft.Index) func(*script) {
+		return func(s *script) {
+			s.silentlyLosesX()
+			s.persistsEntry(3, 1, "y", n1)
+			s.writesCompaction(n1, through)
+		}
+	}
 	for _, test := range []struct {
 		name         string
 		unrestricted bool
@@ -53,6 +60,17 @@ func TestSilentLoss_ExcusesLivenessOnlyIfTheLeaderCountsTheEntry(t *testing.T) {
 			func(s *script) { s.silentlyLosesX(); s.winsElection(n1, 2, 2, 1, n3) }, Violated},
 		{"the leader has sent a snapshot that it believes n2 to have", true, 2, sendsSnapshot(2), Excused},
 		{"the leader has sent a later snapshot", true, 2, sendsSnapshot(3), Violated},
+		{"the leader has compacted the lost entry", true, 2, compacts(2), Excused},
+		{"the leader has compacted the next entry", true, 2, compacts(3), Violated},
+		{"n2 restarts again", true, 2, func(s *script) { s.silentlyLosesX(); s.restartsWithoutX(0) }, Excused},
+		{"n2 drops an entry that it received after the damage", true, 1, func(s *script) {
+			s.silentlyLosesX()
+			s.persistsEntry(2, 1, "x", n2)
+			s.persistsEntry(3, 1, "y", n1, n2)
+			s.message(record.Delivered, raft.AppendEntriesResponse, n2, n1,
+				record.Record{Term: 1, Index: 3, EntryTerm: 1})
+			s.restartsWithoutX(0)
+		}, Violated},
 	} {
 		var checker Checker
 		checker.Reset(noClients)
@@ -83,6 +101,19 @@ func TestSilentLoss_DoesNotExcuseAMajorityOfOtherServers(t *testing.T) {
 		{"n1 and n3 converge", converges, Excused},
 		{"n3 stays behind", func(*script) {}, Violated},
 		{"an entry stays uncommitted", func(s *script) { converges(s); s.persistsEntry(3, 1, "y", n1, n3) }, Violated},
+		{"the leader does not serve a read", func(s *script) {
+			converges(s)
+			s.invokesGet(1, 1)
+			s.acceptsRead(n1, 1, 1)
+			s.givesUp(1, 1)
+		}, Violated},
+		{"a membership change stays in joint consensus", func(s *script) {
+			converges(s)
+			s.persistsConfig(3, raft.Membership{Voters: raft.SetOf(n1, n3), Outgoing: raft.Servers(3)}, n1, n3)
+			s.commits(3, n1, n3)
+			s.appliesChange(n1, 3, 1, 0)
+			s.appliesChange(n3, 3, 1, 0)
+		}, Violated},
 	} {
 		var checker Checker
 		checker.Reset(noClients)
