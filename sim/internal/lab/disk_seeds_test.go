@@ -133,3 +133,39 @@ workload = {requests_per_client = 1000, think_time = "1s", after_heal = 1000}`,
 		}
 	}
 }
+
+// TestLostTerm_ExcusesTheReadsOfADeposedLeader lets n2 elect a leader, lose that term, and return to
+// the old leader, which then serves reads.
+func TestLostTerm_ExcusesTheReadsOfADeposedLeader(t *testing.T) {
+	s := parse(t, "lost-term", `
+num_nodes = 3
+num_clients = 2
+raft = {first_leader = "n1", reads = "read_index", check_quorum = false}
+storage = {unrestricted = true, lie_sync = 0.7}
+workload = {route = "discover", timeout = "200ms", script = [
+  {at = "400ms", client = "c2", write = "a", value = "old", via = "n1"},
+  {at = "1500ms", client = "c2", write = "a", value = "new", via = "n3"},
+  {at = "2300ms", client = "c1", get = "a", via = "n1"},
+]}
+fault = [
+  {do = "partition", groups = [["n1", "c1"], ["n2", "n3", "c2"]], at = "600ms", for = "1399ms"},
+  {do = "partition", groups = [["n1", "n2", "c1"], ["n3", "c2"]], at = "1999ms", for = "1s"},
+  {do = "power_loss", node = "n2", at = "2s", for = "50ms"},
+]
+`)
+	staleReads := 0
+	for seed := range uint64(30) {
+		r := new(Lab).Run(s, seed, nil)
+		if r.Violation != nil {
+			t.Errorf("seed %d: got %+v, want no violation", seed, r.Violation)
+		}
+		for _, v := range r.Excused {
+			if v.Check == check.Linearizability && strings.Contains(v.Message, "made n2 forget term") {
+				staleReads++
+			}
+		}
+	}
+	if staleReads == 0 {
+		t.Error("no seed has a stale read that the lost term excuses")
+	}
+}

@@ -116,7 +116,7 @@ func (c *linearizabilityChecker) window(
 func returned(o *record.Operation) bool { return o.Returned != 0 && o.Outcome.Answered() }
 
 // checkKey searches for a linearization of the requests for a key. It returns false if it finds a
-// violation.
+// violation that remains without the reads that silent disk damage has made stale.
 func (c *linearizabilityChecker) checkKey(key uint32, requests []*request) bool {
 	w, known := c.window(key, requests)
 	unexplained := c.keys.all[key].unexplained
@@ -139,10 +139,14 @@ func (c *linearizabilityChecker) checkKey(key uint32, requests []*request) bool 
 	}
 	w.Budget = c.budget // the verdict names the culprit
 	culprit := w.FirstImpossible()
-	current := c.recordPosition
+	defer func(current recordPosition) { c.recordPosition = current }(c.recordPosition)
 	c.recordPosition = recordPosition{culprit.Event, culprit.ReturnedAt, record.Finished}
+	rest := slices.DeleteFunc(slices.Clone(requests), func(r *request) bool { return r.isExcused })
+	if len(rest) < len(requests) {
+		c.excuse(Linearizability, w.Explain(culprit), c.staleReadExcuse)
+		return c.checkKey(key, rest)
+	}
 	c.fail(Linearizability, "%s", w.Explain(culprit))
-	c.recordPosition = current
 	return false
 }
 

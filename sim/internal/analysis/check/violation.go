@@ -113,6 +113,9 @@ type reporter struct {
 	// allows such losses. Violations that may follow from that loss do not fail the run.
 	silentDamage string
 
+	// staleReadExcuse is the reason why a read first missed a committed entry after such a loss.
+	staleReadExcuse string
+
 	vocab    *vocabulary.Vocabulary // the protocol's vocabulary; see [Checker.SetProtocol]
 	protocol string
 }
@@ -171,6 +174,15 @@ func (p *reporter) fail(check Check, format string, arguments ...any) {
 	slices.SortStableFunc(p.violations, func(a, b Violation) int {
 		return cmp.Compare(a.Event, b.Event)
 	})
+}
+
+// failUnless is like fail, but the violation does not fail the run if reason is not empty.
+func (p *reporter) failUnless(reason string, check Check, format string, arguments ...any) {
+	if reason != "" {
+		p.excuse(check, p.format(format, arguments...), reason)
+		return
+	}
+	p.fail(check, format, arguments...)
 }
 
 // failAs is like fail, for a condition whose category differs from that of its check.

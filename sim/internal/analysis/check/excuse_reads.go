@@ -1,0 +1,60 @@
+package check
+
+import (
+	"slices"
+
+	raft "raftkv/raft/api"
+)
+
+// This file excuses the reads of a deposed leader if silent disk damage explains them. A read is
+// safe because every majority includes a server that knows of the later term (thesis §6.4). That no
+// longer holds once a disk has lost the term.
+
+// A falseSupport records that a server supported a leader after its disk had lost a higher term.
+type falseSupport struct {
+	server   raft.ServerID
+	term     raft.Term // the leader's term
+	lostTerm raft.Term
+}
+
+// noteLostTerm records the term that silent damage has erased, if s restarts with a lower one.
+func (s *serverView) noteLostTerm(recovered raft.Term) {
+	synced := s.disk.durable.term
+	for i := range s.disk.pending {
+		if w := &s.disk.pending[i]; w.number <= s.disk.lostThrough {
+			synced = w.term
+		}
+	}
+	if s.damage.isSilent && recovered < synced {
+		s.damage.lostTerm = max(s.damage.lostTerm, synced)
+	}
+}
+
+// noteSupport is called when s counts toward the majority of leader, which may be s itself.
+func (c *readChecker) noteSupport(s, leader *serverView) {
+	f, term := &c.falseSupport[leader.id], leader.leadsTerm
+	if s.damage.lostTerm > term && (f.term != term || f.lostTerm < s.damage.lostTerm) {
+		*f = falseSupport{server: s.id, term: term, lostTerm: s.damage.lostTerm}
+	}
+}
+
+// lostTermExcuse returns the reason why server id could not know that the leader that confirmed req
+// had been deposed, or "" if there is none.
+func (c *readChecker) lostTermExcuse(id raft.ServerID, req *request) string {
+	if c.silentDamage == "" {
+		return ""
+	}
+	if c.isConfirmedAtFollower(id, req) {
+		id = c.confirmations[id].leader
+	} else if !req.lateAcceptors.Has(id) {
+		return ""
+	}
+	f := c.falseSupport[id]
+	hidesElection := func(e election) bool { return f.term < e.term && e.term <= f.lostTerm }
+	if req.acceptor == id && req.acceptedIn != f.term ||
+		!slices.ContainsFunc(c.elections, hidesElection) {
+		return ""
+	}
+	return c.format("silent disk damage made %v forget %v, and it then supported %v in %v",
+		f.server, f.lostTerm, id, f.term)
+}
