@@ -39,7 +39,7 @@ func (c *readChecker) noteSupport(s, leader *serverView) {
 }
 
 // lostTermExcuse returns the reason why server id could not know that the leader that confirmed req
-// had been deposed, or "" if there is none.
+// had been deposed, or "" if there is none. A majority must have responded to that leader.
 func (c *readChecker) lostTermExcuse(id raft.ServerID, req *request) string {
 	if c.silentDamage == "" {
 		return ""
@@ -49,9 +49,13 @@ func (c *readChecker) lostTermExcuse(id raft.ServerID, req *request) string {
 	} else if !req.lateAcceptors.Has(id) {
 		return ""
 	}
-	f := c.falseSupport[id]
+	leader, f := &c.servers[id], c.falseSupport[id]
+	term, since := leader.ledTerm, req.firstAcceptedAt
+	if req.acceptor == id {
+		term, since = req.acceptedIn, req.acceptedAt
+	}
 	hidesElection := func(e election) bool { return f.term < e.term && e.term <= f.lostTerm }
-	if req.acceptor == id && req.acceptedIn != f.term ||
+	if _, ok := c.wasLeaderAt(leader, since); !ok || term != f.term ||
 		!slices.ContainsFunc(c.elections, hidesElection) {
 		return ""
 	}

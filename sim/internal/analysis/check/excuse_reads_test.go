@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/record"
 )
 
 // restartsN3In restarts n3 with the given term and the log that bootstrap gave it.
@@ -31,6 +32,19 @@ func TestLostTerm_ExcusesOnlyTheReadsThatItConfirms(t *testing.T) {
 	}
 	commit := func(s *script) { s.persistsEntry(2, 2, "", n2, n3); s.commits(2, n2) }
 	index := func(s *script) { s.sendsReadIndex(n3) }
+	clockJumps := func(s *script) { s.clockJumps(n1) }
+	storeStalls := func(s *script) {
+		s.put(record.Record{Kind: record.FaultBegan, Verb: record.StallStore, Server: n1})
+	}
+	confirmsInTerm3 := func(s *script) {
+		s.winsElection(n1, 3, 1, 1, n3)
+		s.persistsEntry(2, 3, "", n1, n3)
+		s.commits(2, n1)
+		s.acceptsRead(n3, 1, 1)
+		s.receivesAppend(n3, n1, 3, 2, 2)
+		s.acknowledges(n3, n1, 3, 2, 3)
+		s.sendsReadIndex(n3)
+	}
 	for _, test := range []struct {
 		name         string
 		unrestricted bool
@@ -45,6 +59,12 @@ func TestLostTerm_ExcusesOnlyTheReadsThatItConfirms(t *testing.T) {
 			steps{elect, commit, damage, lose, read(n3), round, serve(n3)}, Violated},
 		{"the scenario allows no such loss", false, steps{elect, damage, lose, read(n1), round, serve(n1)}, Violated},
 		{"n1 asks for no confirmation", true, steps{elect, damage, lose, round, read(n1), serve(n1)}, Violated},
+		{"n1 asks for no confirmation after a clock fault", true,
+			steps{clockJumps, elect, damage, lose, round, read(n1), serve(n1)}, Violated},
+		{"n1 asks for no confirmation after a stall of its store", true,
+			steps{storeStalls, elect, damage, lose, round, read(n1), serve(n1)}, Violated},
+		{"n1 confirms a follower's read in a later term", true,
+			steps{elect, damage, lose, round, confirmsInTerm3, serve(n3)}, Violated},
 		{"n3 never responds", true, steps{elect, damage, lose, read(n1), serve(n1)}, Violated},
 		{"n3 keeps its term", true, steps{elect, damage, keep, read(n1), round, serve(n1)}, Violated},
 		{"another disk is damaged", true, steps{elect, damageN2, lose, read(n1), round, serve(n1)}, Violated},

@@ -142,12 +142,15 @@ func (c *linearizabilityChecker) checkKey(key uint32, requests []*request) bool 
 	defer func(current recordPosition) { c.recordPosition = current }(c.recordPosition)
 	c.recordPosition = recordPosition{culprit.Event, culprit.ReturnedAt, record.Finished}
 	rest := slices.DeleteFunc(slices.Clone(requests), func(r *request) bool { return r.isExcused })
-	if len(rest) < len(requests) {
-		c.excuse(Linearizability, w.Explain(culprit), c.staleReadExcuse)
-		return c.checkKey(key, rest)
+	if len(rest) == len(requests) {
+		c.fail(Linearizability, "%s", w.Explain(culprit))
+		return false
 	}
-	c.fail(Linearizability, "%s", w.Explain(culprit))
-	return false
+	if !c.checkKey(key, rest) {
+		return false
+	}
+	c.excuse(Linearizability, w.Explain(culprit), c.staleReadExcuse)
+	return true
 }
 
 // labelInRun labels a request of a simulated run.
