@@ -50,3 +50,39 @@ func (c *livenessChecker) hasLostMatch(s, leader *serverView) bool {
 	}
 	return s.last() < f.matchIndex
 }
+
+// noteConfiguration must be called when s restarts, while the view still has its earlier log.
+func (v *view) noteConfiguration(s *serverView) {
+	if d := &s.damage; d.isSilent && !s.logUnknown {
+		d.hadConfiguration = max(d.hadConfiguration, v.tree.configuration(s.tip()).index)
+	}
+}
+
+// lostConfigurationExcuse describes the servers that silent damage has returned to an earlier
+// configuration, whose voters may have been shut down. It returns "" if there are none, or if the
+// configuration of any possible candidate still has a majority that can vote for it.
+func (c *livenessChecker) lostConfigurationExcuse() string {
+	if c.silentDamage == "" || c.usesSlots || c.currentLeader().leadsTerm != 0 {
+		return ""
+	}
+	var forgetful raft.ServerSet
+	healed := c.alive &^ c.unreachable()
+	committed := c.tree.configuration(c.commitment(c.lastCommitted()).log)
+	for id := healed.Next(raft.None); id != raft.None; id = healed.Next(id) {
+		s := &c.servers[id]
+		config := c.tree.configuration(s.tip())
+		unable, _ := c.cannotVote(config, s.tip(), true)
+		_, canWin := majority(healed&^unable, config.Membership)
+		if s.logUnknown || canWin && (electors(config.Membership)&^unable).Has(id) {
+			return ""
+		}
+		if config.index < min(committed.index, s.damage.hadConfiguration) {
+			forgetful = forgetful.With(id)
+		}
+	}
+	if forgetful == 0 {
+		return ""
+	}
+	return fmt.Sprintf("silent disk damage on %v erased a membership change, and no candidate "+
+		"has a majority in its configuration", forgetful)
+}

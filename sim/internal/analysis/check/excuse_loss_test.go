@@ -128,3 +128,43 @@ func TestSilentLoss_DoesNotExcuseAMajorityOfOtherServers(t *testing.T) {
 		}
 	}
 }
+
+func TestSilentLoss_OfAConfigurationExcusesLivenessOnlyIfNoServerCanWin(t *testing.T) {
+	for _, test := range []struct {
+		name         string
+		unrestricted bool
+		damaged      raft.ServerID
+		retired      []raft.ServerID
+		want         Status
+	}{
+		{"the old voters are shut down", true, n2, []raft.ServerID{n1, n3}, Excused},
+		{"the scenario allows no such loss", false, n2, []raft.ServerID{n1, n3}, Violated},
+		{"another disk is damaged", true, n3, []raft.ServerID{n1, n3}, Violated},
+		{"an old voter can elect n2", true, n2, []raft.ServerID{n1}, Violated},
+	} {
+		var checker Checker
+		checker.Reset(noClients)
+		if test.unrestricted {
+			checker.ExcuseDamage()
+		}
+		observe(&checker, build(func(s *script) {
+			s.bootstrap()
+			s.persistsConfig(2, raft.Membership{Voters: raft.SetOf(n2), Outgoing: raft.Servers(3)}, n1, n2)
+			s.commits(2, n1)
+			s.persistsConfig(3, raft.Membership{Voters: raft.SetOf(n2)}, n1, n2)
+			s.commits(3, n1)
+			s.corruptsSilently(test.damaged)
+			healed := raft.Servers(3)
+			for _, id := range test.retired {
+				s.add(record.Record{Kind: record.Retired, Server: id})
+				healed = healed.Without(id)
+			}
+			s.restartsWithoutX(0)
+			s.heals(healed, false)
+			s.isStuck()
+		}))
+		if got := checker.Status(Liveness); got != test.want {
+			t.Errorf("%s: liveness is %v, want %v; excuses: %v", test.name, got, test.want, checker.Excuses())
+		}
+	}
+}
