@@ -169,3 +169,34 @@ fault = [
 		t.Error("no seed has a stale read that the lost term excuses")
 	}
 }
+
+// Each server is the sole voter for a while. A crash can then erase the change of membership from
+// either disk, or everything from both, so that n1 leads term 1 again.
+func TestFalseSyncs_AroundAMembershipChangeCauseNoViolation(t *testing.T) {
+	s := parse(t, "lost-change", `
+num_nodes = 2
+num_clients = 0
+duration = "3s"
+heal = "all"
+storage = {unrestricted = true, lie_sync = 0.7}
+server = [{name = "n2", learner = true}]
+fault = [
+  {at = "500ms", do = "promote", node = "n2", as = "promoted"},
+  {after = "promoted", do = "remove_node", node = "n1", linger = "1h"},
+  {at = "2s", do = "crash", nodes = ["n1", "n2"], for = "100ms"},
+]
+`)
+	ledTwice := false
+	for seed := range uint64(30) {
+		r := new(Lab).Run(s, seed, nil)
+		if r.Violation != nil {
+			t.Errorf("seed %d: got %+v, want no violation", seed, r.Violation)
+		}
+		for _, v := range r.Excused {
+			ledTwice = ledTwice || v.Check == check.ElectionSafety
+		}
+	}
+	if !ledTwice {
+		t.Error("no seed has a violation of election_safety that the false syncs excuse")
+	}
+}
