@@ -59,8 +59,8 @@ func (v *view) noteConfiguration(s *serverView) {
 }
 
 // lostConfigurationExcuse describes the servers that silent damage has returned to an earlier
-// configuration, whose voters may have been shut down. It returns "" if there are none, or if the
-// configuration of any possible candidate still has a majority that can vote for it.
+// configuration, whose voters may have been shut down. It returns "" if there are none, if a
+// healed server can still be elected, or if one has dropped entries that its disk had.
 func (c *livenessChecker) lostConfigurationExcuse() string {
 	if c.silentDamage == "" || c.usesSlots || c.currentLeader().leadsTerm != 0 {
 		return ""
@@ -70,13 +70,10 @@ func (c *livenessChecker) lostConfigurationExcuse() string {
 	committed := c.tree.configuration(c.commitment(c.lastCommitted()).log)
 	for id := healed.Next(raft.None); id != raft.None; id = healed.Next(id) {
 		s := &c.servers[id]
-		config := c.tree.configuration(s.tip())
-		unable, _ := c.cannotVote(config, s.tip(), true)
-		_, canWin := majority(healed&^unable, config.Membership)
-		if s.logUnknown || canWin && (electors(config.Membership)&^unable).Has(id) {
+		if s.logUnknown || s.damage.droppedLog || c.mayBeElected(s, healed) {
 			return ""
 		}
-		if config.index < min(committed.index, s.damage.hadConfiguration) {
+		if c.tree.configuration(s.tip()).index < min(committed.index, s.damage.hadConfiguration) {
 			forgetful = forgetful.With(id)
 		}
 	}
@@ -85,4 +82,18 @@ func (c *livenessChecker) lostConfigurationExcuse() string {
 	}
 	return fmt.Sprintf("silent disk damage on %v erased a membership change, and no candidate "+
 		"has a majority in its configuration", forgetful)
+}
+
+// mayBeElected reports whether s may start an election, and the healed servers that can vote are a
+// majority of its configuration. A removed voter may start one until it knows that its removal is
+// committed (thesis §4.2.2).
+func (c *livenessChecker) mayBeElected(s *serverView, healed raft.ServerSet) bool {
+	config := c.tree.configuration(s.tip())
+	candidates := electors(config.Membership)
+	if config.index > s.commit {
+		candidates |= electors(c.tree.previous(config).Membership)
+	}
+	unable, _ := c.cannotVote(config, s.tip(), true)
+	_, hasMajority := majority(healed&^unable, config.Membership)
+	return hasMajority && (candidates &^ unable).Has(s.id)
 }

@@ -129,18 +129,28 @@ func TestSilentLoss_DoesNotExcuseAMajorityOfOtherServers(t *testing.T) {
 	}
 }
 
+// leavesOnlyN2 makes n1 and n2 persist a change that removes n1 and n3. Of its two entries, only the
+// first is committed.
+func (s *script) leavesOnlyN2() {
+	s.persistsConfig(2, raft.Membership{Voters: raft.SetOf(n2), Outgoing: raft.Servers(3)}, n1, n2)
+	s.commits(2, n1)
+	s.persistsConfig(3, raft.Membership{Voters: raft.SetOf(n2)}, n1, n2)
+}
+
 func TestSilentLoss_OfAConfigurationExcusesLivenessOnlyIfNoServerCanWin(t *testing.T) {
 	for _, test := range []struct {
 		name         string
 		unrestricted bool
 		damaged      raft.ServerID
+		falseSyncs   uint64 // after the bootstrap; the change takes two writes
 		retired      []raft.ServerID
 		want         Status
 	}{
-		{"the old voters are shut down", true, n2, []raft.ServerID{n1, n3}, Excused},
-		{"the scenario allows no such loss", false, n2, []raft.ServerID{n1, n3}, Violated},
-		{"another disk is damaged", true, n3, []raft.ServerID{n1, n3}, Violated},
-		{"an old voter can elect n2", true, n2, []raft.ServerID{n1}, Violated},
+		{"the old voters are shut down", true, n2, 2, []raft.ServerID{n1, n3}, Excused},
+		{"the scenario allows no such loss", false, n2, 2, []raft.ServerID{n1, n3}, Violated},
+		{"another disk is damaged", true, n3, 2, []raft.ServerID{n1, n3}, Violated},
+		{"n2 drops a change that its disk holds", true, n2, 0, []raft.ServerID{n1, n3}, Violated},
+		{"an old voter can elect n2", true, n2, 2, []raft.ServerID{n1}, Violated},
 	} {
 		var checker Checker
 		checker.Reset(noClients)
@@ -149,11 +159,12 @@ func TestSilentLoss_OfAConfigurationExcusesLivenessOnlyIfNoServerCanWin(t *testi
 		}
 		observe(&checker, build(func(s *script) {
 			s.bootstrap()
-			s.persistsConfig(2, raft.Membership{Voters: raft.SetOf(n2), Outgoing: raft.Servers(3)}, n1, n2)
-			s.commits(2, n1)
-			s.persistsConfig(3, raft.Membership{Voters: raft.SetOf(n2)}, n1, n2)
+			s.put(record.Record{
+				Kind: record.Damaged, Server: test.damaged, Text: "a false sync", Success: true,
+				Number: s.disks[test.damaged].number + test.falseSyncs,
+			})
+			s.leavesOnlyN2()
 			s.commits(3, n1)
-			s.corruptsSilently(test.damaged)
 			healed := raft.Servers(3)
 			for _, id := range test.retired {
 				s.add(record.Record{Kind: record.Retired, Server: id})
@@ -165,6 +176,24 @@ func TestSilentLoss_OfAConfigurationExcusesLivenessOnlyIfNoServerCanWin(t *testi
 		}))
 		if got := checker.Status(Liveness); got != test.want {
 			t.Errorf("%s: liveness is %v, want %v; excuses: %v", test.name, got, test.want, checker.Excuses())
+		}
+	}
+}
+
+func TestMayBeElected_CountsARemovedVoterUntilItsRemovalIsCommitted(t *testing.T) {
+	for _, isCommitted := range []bool{false, true} {
+		var checker Checker
+		checker.Reset(noClients)
+		observe(&checker, build(func(s *script) {
+			s.bootstrap()
+			s.leavesOnlyN2()
+			if isCommitted {
+				s.commits(3, n1)
+			}
+		}))
+		got := checker.liveness.mayBeElected(&checker.view.servers[n1], raft.SetOf(n1, n2))
+		if want := !isCommitted; got != want {
+			t.Errorf("removal committed: %v; mayBeElected(n1) = %v, want %v", isCommitted, got, want)
 		}
 	}
 }
