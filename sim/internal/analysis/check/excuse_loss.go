@@ -51,7 +51,8 @@ func (c *livenessChecker) hasLostMatch(s, leader *serverView) bool {
 	return s.last() < f.matchIndex
 }
 
-// noteConfiguration must be called when s restarts, while the view still has its earlier log.
+// noteConfiguration records the latest configuration of s if silent damage may have erased it. It
+// must be called when s restarts, while the view still has its earlier log.
 func (v *view) noteConfiguration(s *serverView) {
 	if d := &s.damage; d.isSilent && !s.logUnknown {
 		d.hadConfiguration = max(d.hadConfiguration, v.tree.configuration(s.tip()).index)
@@ -84,9 +85,9 @@ func (c *livenessChecker) lostConfigurationExcuse() string {
 		"has a majority in its configuration", forgetful)
 }
 
-// mayBeElected reports whether s may start an election, and the healed servers that can vote are a
-// majority of its configuration. A removed voter may start one until it knows that its removal is
-// committed (thesis §4.2.2).
+// mayBeElected reports whether s may start an election and has a majority among the healed servers
+// that can vote. It does not compare their logs. A removed voter may start an election until it
+// knows that its removal is committed (thesis §4.2.2).
 func (c *livenessChecker) mayBeElected(s *serverView, healed raft.ServerSet) bool {
 	config := c.tree.configuration(s.tip())
 	candidates := electors(config.Membership)

@@ -30,7 +30,8 @@ func (s *serverView) noteLostTerm(recovered raft.Term) {
 	}
 }
 
-// noteSupport is called when s counts toward the majority of leader, which may be s itself.
+// noteSupport records a [falseSupport] if s has lost a higher term than that of leader. It is
+// called when s counts toward the majority of leader, which may be s itself.
 func (c *readChecker) noteSupport(s, leader *serverView) {
 	f, term := &c.falseSupport[leader.id], leader.leadsTerm
 	if s.damage.lostTerm > term && (f.term != term || f.lostTerm < s.damage.lostTerm) {
@@ -38,8 +39,9 @@ func (c *readChecker) noteSupport(s, leader *serverView) {
 	}
 }
 
-// lostTermExcuse returns the reason why server id could not know that the leader that confirmed req
-// had been deposed, or "" if there is none. A majority must have responded to that leader.
+// lostTermExcuse returns the reason why server id may serve req on the word of a deposed leader, or
+// "" if there is none. A majority must have confirmed that leader, and one of its supporters must
+// have lost the term of a later election.
 func (c *readChecker) lostTermExcuse(id raft.ServerID, req *request) string {
 	if c.silentDamage == "" {
 		return ""

@@ -7,7 +7,8 @@ import (
 	"raftkv/sim/record"
 )
 
-// restartsN3In restarts n3 with the given term and the log that bootstrap gave it.
+// restartsN3In restarts n3 with the given term and the log that bootstrap gave it. Its vote is for
+// n1 in term 1, and for n2 in term 2.
 func (s *script) restartsN3In(term raft.Term) {
 	s.crashes(n3)
 	s.restartsFrom(n3, term, raft.ServerID(term), 1)
