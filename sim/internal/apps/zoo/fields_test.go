@@ -175,6 +175,29 @@ func TestAddedFields_GetTheRightVerdicts(t *testing.T) {
 	})
 }
 
+// The node has as many fields as before, so its type does not show that it has new state.
+func TestReplacedField_DoubleVoteIsFound(t *testing.T) {
+	p := builtAlone(t,
+		Change{"raft/follower_reads.go", "isIsolated  bool", "asked uint8"},
+		Change{"raft/follower_reads.go", " || n.followerReads.isIsolated", ""},
+		Change{"raft/follower_reads.go", "n.followerReads.isIsolated = true", ""},
+		Change{"raft/terms.go", "n.followerReads.isIsolated = false", ""},
+		Change{"raft/state.go", "s.flags(f.isIsolated)", ""},
+		atVoteRequest("if n.id == 3 && n.followerReads.asked < 3 { n.followerReads.asked++ }"),
+		votesAgainIf("n.followerReads.asked > 2"))
+	fieldVerdict{oneElection + " -copies", 1, "vote_once"}.check(t, p)
+}
+
+// CopyFrom copies the slice of the first log, but not that of the second.
+func TestSecondLog_IsCopiedByExplore(t *testing.T) {
+	p := builtAlone(t, nodeField("shadow log"), beforeStep(`
+		if s := n.shadow.entries; s != nil && (len(s) != len(n.log.entries) || s[len(s)-1] != n.log.entries[len(s)-1]) {
+			panic("the log has changed between two steps")
+		}
+		defer func() { n.shadow.entries = append(n.shadow.entries[:0], n.log.entries...) }()`))
+	fieldVerdict{"explore -commands 0", 0, ""}.check(t, p)
+}
+
 func TestPointerOnDisk_IsNamed(t *testing.T) {
 	deeptest.Only(t, "it recompiles the simulator")
 	p := builtAlone(t, insertAfter("raft/api/entry.go", "type Entry struct {", "Origin *int"))
