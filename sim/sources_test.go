@@ -75,12 +75,17 @@ func TestNoTestFileIsEmbedded(t *testing.T) {
 }
 
 // TestNoHiddenFileIsEmbedded checks that no pattern matches a name such as .#raft.go, the dangling
-// link with which Emacs locks a file. The go command would refuse to build the package.
+// link with which Emacs locks a file. The go command would refuse to build the package. In the
+// packages that users edit, no pattern may match a hidden directory, which would change the fingerprint.
 func TestNoHiddenFileIsEmbedded(t *testing.T) {
 	for _, p := range listPackages(t, module+"...") {
 		for _, pattern := range p.EmbedPatterns {
 			if matches, _ := path.Match(path.Base(pattern), ".#unsaved"+path.Ext(pattern)); matches {
 				t.Errorf("%s embeds %s, which matches hidden files: begin the name with [^.]", p.dir(), pattern)
+			}
+			matches, _ := path.Match(pattern, ".ipynb_checkpoints/raft-checkpoint.go")
+			if matches && (p.dir() == "raft" || p.dir() == "kv") {
+				t.Errorf("%s embeds %s, which matches hidden directories", p.dir(), pattern)
 			}
 		}
 	}
