@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -36,9 +37,11 @@ func (f *finder) branches(s *scenario.Scenario, last uint64) []Branch {
 			if f.shouldStop() {
 				return false
 			}
-			run := f.lab.ConvictAnew(s, f.seed, event, ^fresh, f.eventLimit())
-			f.spent += run.Events + f.lab.RepeatedEvents()
-			if run.Violation != nil && run.IsLike(&f.first) {
+			conviction := f.lab.ConvictAnew(s, f.seed, event, ^fresh, f.eventLimit())
+			run := f.conclude(s, f.seed, conviction)
+			if run.status == lab.Undecided {
+				t.CutShort++
+			} else if run.Violation != nil && run.IsLike(&f.first) {
 				t.Fails++
 			}
 		}
