@@ -20,14 +20,9 @@ import (
 //
 // The ratio metric is the full simulator's speed divided by the bare one's, where speed is
 // simulated time per CPU time. The other metrics show that both do comparable work; each response
-// corresponds to a committed entry. The "run" variant enables all checks. The "sweep" variant omits
-// the valid_state check, as most runs of a sweep do.
+// corresponds to a committed entry. The simulator runs all checks.
 func BenchmarkBare(b *testing.B) {
-	b.Run("run", func(b *testing.B) { compare(b, &lab.Lab{}) })
-	b.Run("sweep", func(b *testing.B) { compare(b, &lab.Lab{Blind: true}) })
-}
-
-func compare(b *testing.B, l *lab.Lab) {
+	var l lab.Lab
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // keep the garbage collector off idle CPUs
 	text, _ := scenarios.Read("bench")
 	s, err := scenario.Parse("bench.toml", text)
