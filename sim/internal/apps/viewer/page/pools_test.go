@@ -2,7 +2,9 @@ package page_test
 
 import (
 	"bytes"
+	"html"
 	"math"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -41,11 +43,11 @@ func observed(t *testing.T, name string) (*page.Page, *lab.Result) {
 
 func TestHeaderShowsOutage(t *testing.T) {
 	p, r := observed(t, "spike")
-	var html strings.Builder
-	if err := p.Write(&html); err != nil {
+	var text strings.Builder
+	if err := p.Write(&text); err != nil {
 		t.Fatal(err)
 	}
-	_, body, _ := strings.Cut(html.String(), "<header>")
+	_, body, _ := strings.Cut(text.String(), "<header>")
 	header, _, _ := strings.Cut(body, "</header>")
 	if want := vocabulary.Duration(r.Unavailable); !strings.Contains(header, want) {
 		t.Errorf("the header lacks the outage of %s:%s", want, header)
@@ -62,6 +64,27 @@ func TestChartsEndWithTheLoad(t *testing.T) {
 		end, err := strconv.ParseFloat(strings.Split(rows[len(rows)-1], ",")[1], 64)
 		if err != nil || math.Abs(end-want) > 0.05 {
 			t.Errorf("%s: the throughput ends at %vs (%v), want %vs", name, end, err, want)
+		}
+	}
+}
+
+// The load ends during the stall, so the outage in the header is too short. A hint says so.
+func TestHeaderShowsHints(t *testing.T) {
+	const shortLoad = `num_nodes = 3
+		num_clients = 10
+		workload = {requests_per_client = 45, mix = {write = 1}}
+		fault = [{at = "1s", do = "stall_store", node = "leader", for = "5s"}]
+		`
+	for expect, want := range map[string]lab.Status{"": lab.Pass, "expect.min_leaders = 2": lab.Unmet} {
+		path, r := pageOfScenario(t, parse(t, shortLoad+expect), 1, 0)
+		text, err := os.ReadFile(path)
+		if err != nil || r.Status != want || len(r.Hints) == 0 {
+			t.Fatalf("got %v with %d hints and the error %v, want %v with a hint", r.Status, len(r.Hints), err, want)
+		}
+		_, body, _ := strings.Cut(string(text), "<header>")
+		header, _, _ := strings.Cut(body, "</header>")
+		if !strings.Contains(html.UnescapeString(header), r.Hints[0].Says) {
+			t.Errorf("the header of a run that is %v lacks the hint %q:%s", want, r.Hints[0].Says, header)
 		}
 	}
 }
