@@ -7,7 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/scenario"
 
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
@@ -131,6 +134,21 @@ func TestMinMargin_IsUnmetOnlyIfALagExceedsEveryElectionTimeout(t *testing.T) {
 	} {
 		if got := runFigure(t, test.name, test.set...).Status; got != test.want {
 			t.Errorf("%s %v: got %v, want %v", test.name, test.set, got, test.want)
+		}
+	}
+}
+
+func TestTolerance_NamesAFollowerThatIsBehind(t *testing.T) {
+	slowDisk, err := scenario.Load("../../../testdata/figures/slow-disk.toml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	crash := parse(t, "crash", `fault = [{at = "1s", do = "crash", node = "n3", for = "1s"}]`)
+	for s, want := range map[*scenario.Scenario]raft.ServerSet{slowDisk.Scenario: raft.SetOf(3), crash: 0} {
+		r := new(Lab).Run(s, 1, nil)
+		got := tracker.Behind(r.Numbers.Margins)
+		if got != want || strings.Contains(r.marginText(), "n3") != want.Has(3) {
+			t.Errorf("%s: got %v behind and the text %q, want %v", s.Name, got, r.marginText(), want)
 		}
 	}
 }
