@@ -20,6 +20,8 @@ var injectedBugs = []struct {
 	{1, "denial-resets-timer", "s.requestVote(m, out)", "waitForLeader(out)\ns.requestVote(m, out)"},
 	{1, "double-vote", " && (s.votedFor == raft.None || s.votedFor == m.From)", ""},
 	{1, "vote-outlives-term", "= m.Term, raft.None, raft.None,", "= m.Term, s.votedFor, raft.None,"},
+	{1, "vote-denied/candidate", "s.currentTerm, s.votedFor, s.leader, s.role = m.Term, raft.None,",
+		"if s.role == raft.Follower { s.votedFor = 0 }\ns.currentTerm, s.leader, s.role = m.Term,"},
 	{1, "heartbeat-clears-vote", "s.role, s.leader = raft.Follower, leader",
 		"s.role, s.leader, s.votedFor = raft.Follower, leader, raft.None"},
 	{1, "winner-ignored", "s.role, s.leader = raft.Follower, leader", "s.leader = leader"},
@@ -84,6 +86,8 @@ var injectedBugs = []struct {
 	{3, "follower-handles-response", "raft.AppendEntriesResponse && current && s.role == raft.Leader",
 		"raft.AppendEntriesResponse && current"},
 	{3, "sync-covers-whole-log", "s.advanceMatchIndex(s.id, last.Index)", "s.advanceMatchIndex(s.id, s.lastIndex())"},
+	{3, "sync-does-not-commit", "s.matchIndex[id] = max(s.matchIndex[id], index)",
+		"old := s.matchIndex[id]\ns.matchIndex[id] = max(old, index)\nif id == s.id || index <= old { return }"},
 	{3, "vote-not-restored", "from.Disk.CurrentTerm, from.Disk.VotedFor", "from.Disk.CurrentTerm, 0"},
 	{3, "log-not-restored", "s.log = append(s.log, from.Disk.Entries...)", ""},
 	{3, "restart-commits-log", "s.commitIndex = s.snapshot.Index", "s.commitIndex = s.lastIndex()"},
@@ -107,6 +111,9 @@ var injectedBugs = []struct {
 	{4, "match-index-not-reset", "s.lastIndex()+1, 0", "s.lastIndex()+1, s.matchIndex[id]"},
 	{4, "stale-synced-index", "s.nextIndex[id], s.matchIndex[id] = s.lastIndex()+1, 0",
 		"if s.nextIndex[id] = s.lastIndex() + 1; id != int(s.id) { s.matchIndex[id] = 0 }"},
+	{4, "no-op-counted-unsynced", "s.nextIndex[id], s.matchIndex[id] = s.lastIndex()+1, 0",
+		"if s.nextIndex[id] = s.lastIndex() + 1; id != int(s.id) { s.matchIndex[id] = 0 } else " +
+			"{ s.matchIndex[id] = min(s.matchIndex[id], s.lastIndex()+1) }"},
 	{4, "old-entries-wait", "s.save(s.lastIndex()+1, []raft.Entry{{Term: s.currentTerm, Kind: raft.NoOp}}, out)", ""},
 	{4, "slow-backoff", "next = min(next, m.ConflictIndex)", ""},
 

@@ -28,7 +28,7 @@ var stepMarker = regexp.MustCompile(`^(\s*)// \[(step|before|end|solution) ?(\d*
 // Go code is in gofmt's format, which a test verifies. Start does not call go/format, because that
 // package and its dependencies take more than two CPU seconds to compile.
 func Start(extension string, step int) []byte {
-	program, _ := expand(extension, step)
+	program, _ := expand(Solution(extension), step)
 	if extension == ".go" {
 		program = todoAfterLastCase.ReplaceAllString(program, "$1\t$2")
 	}
@@ -48,8 +48,8 @@ type todo struct {
 // funcHeader matches the first line of a Go or C function and captures its name.
 var funcHeader = regexp.MustCompile(`^\w.*?(\w+)\(.*\{\r?\n`)
 
-// expand returns the unformatted starter code for a step and the TODOs in it.
-func expand(extension string, step int) (program string, todos []todo) {
+// expand returns the unformatted starter code for a step of a solution, and the TODOs in it.
+func expand(solution []byte, step int) (program string, todos []todo) {
 	var b strings.Builder
 	within := ""
 	emit := func(line string) {
@@ -61,7 +61,7 @@ func expand(extension string, step int) (program string, todos []todo) {
 		b.WriteString(line)
 	}
 	depth, hidden := 0, 0 // hidden is the depth at which lines start being omitted, or 0
-	for line := range strings.Lines(string(Solution(extension))) {
+	for line := range strings.Lines(string(solution)) {
 		m := stepMarker.FindStringSubmatch(strings.TrimRight(line, "\r\n"))
 		if m == nil {
 			if hidden == 0 {
@@ -100,8 +100,8 @@ func hints(submission string, step int) (lines []string) {
 	if submission != Protocol && len(filesOf(submission, ".go")) == 0 {
 		extension = ".c" // all modules use the function names of the C solution
 	}
-	_, todos := expand(extension, step)
-	starter, _ := expand(extension, 1)
+	_, todos := expand(Solution(extension), step)
+	starter, _ := expand(Solution(extension), 1)
 	isGiven := map[string]bool{}
 	for line := range strings.Lines(starter) {
 		if m := funcHeader.FindStringSubmatch(line); m != nil {

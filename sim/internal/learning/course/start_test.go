@@ -10,7 +10,7 @@ import (
 
 func TestStarterCodeIsFormatted(t *testing.T) {
 	for step := 1; step <= len(Steps)+1; step++ {
-		unformatted, _ := expand(".go", step)
+		unformatted, _ := expand(Solution(".go"), step)
 		want, err := format.Source([]byte(unformatted))
 		if err != nil {
 			t.Fatalf("step %d: %v", step, err)
@@ -31,7 +31,7 @@ func TestHintsNameOnlyGivenFunctions(t *testing.T) {
 			return regexp.MustCompile(`(?m)^` + start + name + `\(`).Match(Start(extension, step))
 		}
 		for step := 1; step <= len(Steps); step++ {
-			_, todos := expand(extension, step)
+			_, todos := expand(Solution(extension), step)
 			tasks := hints("raft"+extension, step)
 			if len(tasks) != len(todos) {
 				t.Fatalf("%s, step %d: got %d tasks, want %d", extension, step, len(tasks), len(todos))
