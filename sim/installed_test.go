@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -132,6 +133,10 @@ func TestInstalledBinary(t *testing.T) {
 		deeptest.Only(t, "it compiles the simulator")
 		testInstalledCourse(t, in.with("GOFLAGS=-mod=vendor").with("GOMODCACHE="+minimalModuleCache(t)))
 	})
+	t.Run("case of a student", func(t *testing.T) {
+		deeptest.Only(t, "it compiles the simulator")
+		testStudentsCase(t, in.with("GOFLAGS="+gobuild.Flags))
+	})
 	t.Run("zoo", func(t *testing.T) {
 		deeptest.Only(t, "it compiles the simulator")
 		if stdout, _ := in.run(t, 0, "zoo run -seed 1 "+bug); !strings.Contains(stdout, "\nVIOLATION: ") {
@@ -177,5 +182,40 @@ func testInstalledCourse(t *testing.T, in installation) {
 	if d.Decode(&correct) != nil || d.Decode(&typo) != nil || correct.Passed != 1 || typo.Passed != 0 ||
 		!strings.Contains(strings.Join(typo.Mistake.Shown, "\n"), "typo.go:2:") {
 		t.Errorf("the verdicts are\n%s", stdout)
+	}
+}
+
+// testStudentsCase runs the command that replays a failure of a submission of two files, and then
+// a command that this replay prints.
+func testStudentsCase(t *testing.T, in installation) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("there is no POSIX shell")
+	}
+	in.dir = t.TempDir()
+	in.run(t, 0, "course 2 -start raft.go")
+	starter, _ := os.ReadFile(filepath.Join(in.dir, "raft.go"))
+	for name, source := range map[string]string{
+		"raft.go":  strings.Replace(string(starter), "s.currentTerm++", "s.currentTerm++; count(s)", 1),
+		"count.go": "package main\nfunc count(s *server) { if s.id == 5 { panic(s.id) } }\n",
+	} {
+		if err := os.WriteFile(filepath.Join(in.dir, name), []byte(source), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, output := in.run(t, 1, "course 1 . -o case.toml")
+	for _, step := range []struct{ command, prints string }{
+		{`view: (.*) -view`, "VIOLATION: case"},
+		{`inspect +(.*)`, "servers  state"},
+	} {
+		command := regexp.MustCompile(step.command).FindStringSubmatch(output)
+		if command == nil {
+			t.Fatalf("nothing matches %s in\n%s", step.command, output)
+		}
+		cmd := exec.Command("sh", "-c", command[1])
+		cmd.Dir, cmd.Env = in.dir, in.env
+		text, _ := cmd.CombinedOutput()
+		if output = string(text); !strings.Contains(output, step.prints) {
+			t.Fatalf("%s prints\n%s", command[1], output)
+		}
 	}
 }
