@@ -53,7 +53,7 @@ func TestSilentLoss_ExcusesNoEarlierStaleRead(t *testing.T) {
 }
 
 func TestSilentLoss_DoesNotExcuseAReplacedDisk(t *testing.T) {
-	const text = unrestricted + `storage.lie_sync = 0.05
+	const text = unrestricted + `storage.lie_sync = 1
 		num_nodes = 3
 		duration = "3s"
 		workload.think_time = "100ms"
@@ -67,6 +67,18 @@ func TestSilentLoss_DoesNotExcuseAReplacedDisk(t *testing.T) {
 				t.Errorf("%s, seed %d: got %v, want a violation", fault, seed, r.Status)
 			}
 		}
+	}
+}
+
+// Healing ends revert_disk without reverting, and restarts the servers from their own disks.
+func TestSilentLoss_IsExcusedIfTheDiskIsNotReverted(t *testing.T) {
+	s := parse(t, "kept", unrestricted+`storage.lie_sync = 1
+		num_nodes = 3
+		duration = "2s"
+		workload = {think_time = "100ms", stop = "end"}
+		fault = [{at = "300ms", do = "revert_disk", node = "n2", for = "1h"}, {at = "1s", do = "crash", node = "n2"}]`)
+	if r := new(Lab).Run(s, 1, nil); r.Violation != nil || len(r.Excused) == 0 {
+		t.Errorf("got the violation %v and %d excused ones, want only excused ones", r.Violation, len(r.Excused))
 	}
 }
 
