@@ -88,6 +88,9 @@ var injectedBugs = []struct {
 	{3, "sync-covers-whole-log", "s.advanceMatchIndex(s.id, last.Index)", "s.advanceMatchIndex(s.id, s.lastIndex())"},
 	{3, "sync-does-not-commit", "s.matchIndex[id] = max(s.matchIndex[id], index)",
 		"old := s.matchIndex[id]\ns.matchIndex[id] = max(old, index)\nif id == s.id || index <= old { return }"},
+	{3, "sync-does-not-commit", "s.matchIndex[id] = max(s.matchIndex[id], index)",
+		"if id == s.id { defer func() { s.matchIndex[id] = index }() } else if index <= s.matchIndex[id] " +
+			"{ return } else { s.matchIndex[id] = index }"},
 	{3, "vote-not-restored", "from.Disk.CurrentTerm, from.Disk.VotedFor", "from.Disk.CurrentTerm, 0"},
 	{3, "log-not-restored", "s.log = append(s.log, from.Disk.Entries...)", ""},
 	{3, "restart-commits-log", "s.commitIndex = s.snapshot.Index", "s.commitIndex = s.lastIndex()"},
