@@ -185,7 +185,7 @@ func testInstalledCourse(t *testing.T, in installation) {
 	}
 }
 
-// testStudentsCase runs the command that replays a failure of a submission of two files, and then
+// testStudentsCase runs the command that replays a failure of a submission of several files, and then
 // a command that this replay prints.
 func testStudentsCase(t *testing.T, in installation) {
 	if _, err := exec.LookPath("sh"); err != nil {
@@ -196,13 +196,18 @@ func testStudentsCase(t *testing.T, in installation) {
 	starter, _ := os.ReadFile(filepath.Join(in.dir, "raft.go"))
 	for name, source := range map[string]string{
 		"raft.go":  strings.Replace(string(starter), "s.currentTerm++", "s.currentTerm++; count(s)", 1),
-		"count.go": "package main\nfunc count(s *server) { if s.id == 5 { panic(s.id) } }\n",
+		"count.go": "package main\nfunc count(s *server) { if s.id == last { panic(s.id) } }\n",
+		"last.go":  "package main\nconst last = 5\n",
 	} {
 		if err := os.WriteFile(filepath.Join(in.dir, name), []byte(source), 0o666); err != nil {
 			t.Fatal(err)
 		}
 	}
 	_, output := in.run(t, 1, "course 1 . -o case.toml")
+	// This file is not part of the program, and would break its build.
+	if err := os.WriteFile(filepath.Join(in.dir, "old.go"), []byte("package main\nfunc count() {}"), 0o666); err != nil {
+		t.Fatal(err)
+	}
 	for _, step := range []struct{ command, prints string }{
 		{`view: (.*) -view`, "VIOLATION: case"},
 		{`inspect +(.*)`, "servers  state"},
