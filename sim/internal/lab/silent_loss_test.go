@@ -76,7 +76,11 @@ func TestSilentLoss_IsExcusedIfTheDiskIsNotReverted(t *testing.T) {
 		num_nodes = 3
 		duration = "2s"
 		workload = {think_time = "100ms", stop = "end"}
-		fault = [{at = "300ms", do = "revert_disk", node = "n2", for = "1h"}, {at = "1s", do = "crash", node = "n2"}]`)
+		fault = [
+			{at = "300ms", do = "revert_disk", node = "n2", for = "1h"},
+			{at = "400ms", do = "revert_disk", node = "n2", for = "600ms"},
+			{at = "1000100us", do = "crash", node = "n2"},
+		]`)
 	if r := new(Lab).Run(s, 1, nil); r.Violation != nil || len(r.Excused) == 0 {
 		t.Errorf("got the violation %v and %d excused ones, want only excused ones", r.Violation, len(r.Excused))
 	}
