@@ -9,8 +9,11 @@ import (
 	"raftkv/sim/internal/world/builtin"
 )
 
-// shownMax limits the printed length of a value from [builtin.Node.Show].
-const shownMax = 100
+// These constants limit the printed length of a value from [builtin.Node.Show].
+const (
+	shownInStep  = 100
+	shownInState = 1000
+)
 
 // addShown adds the values of a user's method Show. It formats them at once, because the next step
 // may change a map or a slice. A panic in Show must not cost the rest of the report.
@@ -39,9 +42,9 @@ func (v *Server) indexOfShown(name string) int {
 func (v *Server) shownChanges(before *Server) (changes []string) {
 	for _, s := range v.shown {
 		if i := before.indexOfShown(s.name); i < 0 {
-			changes = append(changes, s.name+" "+s.short())
+			changes = append(changes, s.name+" "+text.Truncate(s.value, shownInStep))
 		} else if old := before.shown[i]; old.value != s.value {
-			changes = append(changes, s.name+" "+old.short()+" -> "+s.short())
+			changes = append(changes, s.name+" "+changeText(old.value, s.value))
 		}
 	}
 	return changes
@@ -51,9 +54,20 @@ func (v *Server) shownChanges(before *Server) (changes []string) {
 func (v *Server) shownText() string {
 	var all []string
 	for _, s := range v.shown {
-		all = append(all, s.name+" "+s.short())
+		all = append(all, s.name+" "+text.Truncate(s.value, shownInState))
 	}
 	return strings.Join(all, "; ")
 }
 
-func (v variable) short() string { return text.Truncate(v.value, shownMax) }
+// changeText formats two different values. Of long ones, it keeps the part where they first differ.
+func changeText(old, now string) string {
+	common := 0
+	for common < min(len(old), len(now)) && old[common] == now[common] {
+		common++
+	}
+	if common > shownInStep/2 {
+		skip := len(text.Prefix(old, common-shownInStep/4))
+		old, now = "..."+old[skip:], "..."+now[skip:]
+	}
+	return text.Truncate(old, shownInStep) + " -> " + text.Truncate(now, shownInStep)
+}
