@@ -71,6 +71,10 @@ func checkSessionIn(t *testing.T, dir, block string) string {
 	command, want, _ := strings.Cut(strings.TrimPrefix(block, "$ "), "\n")
 	out, _ := runIn(t, dir, command)
 	printed, excerpt := strings.Split(out, "\n"), strings.Split(want, "\n")
+	const screen = 45
+	if lines := strings.Count(out, "\n"); strings.HasPrefix(command, "go test ./mine") && lines > screen {
+		t.Errorf("%s prints %d lines, want at most %d:\n%s", command, lines, screen, out)
+	}
 	if matchesExcerpt(printed, excerpt) {
 		return block
 	}
