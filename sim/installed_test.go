@@ -205,7 +205,8 @@ func testStudentsCase(t *testing.T, in installation) {
 	}
 	_, output := in.run(t, 1, "course 1 . -o case.toml")
 	// This file is not part of the program, and would break its build.
-	if err := os.WriteFile(filepath.Join(in.dir, "old.go"), []byte("package main\nfunc count() {}"), 0o666); err != nil {
+	err := os.WriteFile(filepath.Join(in.dir, "old.go"), []byte("package main\nfunc count() {}"), 0o666)
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range []struct{ command, prints string }{

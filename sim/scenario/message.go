@@ -29,7 +29,8 @@ var messageFields = []toml.Field[network.Exception]{
 	toml.Key("since", "", "the time at which counting starts; by default, the start of the run",
 		toml.Optional(instant), func(e *network.Exception) *vtime.Time { return &e.Since }),
 	toml.Required(toml.Key("do", "",
-		"what to do with the message. The copy of a client's message arrives only in a session",
+		"what to do with the message. If several tables copy it, only the last copy arrives. The "+
+			"copy of a client's message arrives only in a session",
 		enum([]option[network.ExceptionKind]{
 			{"drop", network.Drop}, {"delay", network.Delay}, {"copy", network.Copy},
 		}...), func(e *network.Exception) *network.ExceptionKind { return &e.Do })),

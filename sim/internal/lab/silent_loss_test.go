@@ -104,7 +104,7 @@ func TestSoleVoter_ViolatesSafetyAfterLosingSyncedWrites(t *testing.T) {
 			`+test.keys)
 		for seed := range uint64(10) {
 			if r := new(Lab).Run(s, seed, nil); r.Status != Pass {
-				t.Errorf("%s, seed %d: got %v, want the expected violation of %s", test.keys, seed, r.Status, test.check)
+				t.Errorf("%s, seed %d: got %v, want a violation of %s", test.keys, seed, r.Status, test.check)
 			}
 		}
 	}
