@@ -19,3 +19,14 @@ func TestActionsCountEqualMessages(t *testing.T) {
 		t.Errorf("got %q, want one action that occurs 8 times", got)
 	}
 }
+
+func TestActions_PaxosWriteNamesItsSlots(t *testing.T) {
+	got := Actions(vocabulary.Of("multipaxos"), []record.Record{
+		{Kind: record.Accepted, Server: 1, Index: 7, Term: 1},
+		{Kind: record.Accepted, Server: 1, Index: 8, Term: 1},
+		{Kind: record.Written, Server: 1, Number: 4},
+	})
+	if write := got[len(got)-1]; !strings.Contains(write, "7-8") {
+		t.Errorf("got %q, want a write of slots 7 and 8", write)
+	}
+}

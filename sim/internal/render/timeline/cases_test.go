@@ -52,6 +52,12 @@ func clientRecord(kind record.Kind, client uint32, index raft.Index) record.Reco
 	}
 }
 
+func invokesPut(client uint32) record.Record {
+	r := clientRecord(record.Invoked, client, 0)
+	r.Action, r.Value, r.Text = record.Put, "1", ""
+	return r
+}
+
 // A timelineCase is a sequence of events on three servers, with the timeline lines expected for it.
 // The wording of the lines is in a golden file.
 type timelineCase struct {
@@ -68,13 +74,12 @@ var timelineCases = []timelineCase{
 		name: "what a client cannot know",
 		events: []event{
 			{at(record.BecameLeader, 1, 1, 0)},
-			{clientRecord(record.Invoked, 1, 0)}, {clientRecord(record.Invoked, 2, 0)},
-			{clientRecord(record.Invoked, 3, 0)}, {clientRecord(record.Invoked, 4, 0)},
+			{invokesPut(1)}, {invokesPut(2)}, {invokesPut(3)}, {invokesPut(4)},
 			{append1(1, 1, 1), clientRecord(record.Proposed, 1, 1)},
 			{append1(1, 2, 1), clientRecord(record.Proposed, 2, 2)},
 			{append1(1, 3, 1), clientRecord(record.Proposed, 3, 3)},
 			{clientRecord(record.Missed, 4, 0)},
-			{at(record.Committed, 1, 1, 1)},
+			{at(record.Committed, 1, 1, 1), at(record.Applied, 1, 1, 1)},
 			{append1(2, 1, 1), append1(2, 2, 2), at(record.Committed, 2, 2, 2)},
 			{clientRecord(record.Returned, 1, 0)}, {clientRecord(record.Returned, 2, 0)},
 			{clientRecord(record.Returned, 3, 0)}, {clientRecord(record.Returned, 4, 0)},
@@ -255,6 +260,12 @@ func refusal(of raft.MessageType, replyTerm, asked raft.Term) event {
 	}
 }
 
+// hearsLeader is an event in which n3 receives the first request of n2, in term 5.
+var hearsLeader = event{
+	sent(record.Delivered, raft.Message{Type: raft.AppendEntries, From: 2, To: 3, Term: 5}),
+	{Kind: record.LearnedLeader, Server: 3, Term: 5, Peer: 2},
+}
+
 // transfer returns the record of a leadership transfer request to the leader n1. The leader accepts
 // the request if why is 0, and otherwise rejects it for that reason.
 func transfer(to raft.ServerID, why raft.Refusal) record.Record {
@@ -291,7 +302,7 @@ var thesisCases = []timelineCase{
 		events: []event{
 			{at(record.BecameFollower, 3, 5, 0), append1(3, 1, 1)},
 			refusal(raft.PreVote, 5, 4),
-			{{Kind: record.LearnedLeader, Server: 3, Term: 5, Peer: 2}},
+			hearsLeader,
 			refusal(raft.PreVote, 5, 6),
 			refusal(raft.PreVote, 5, 6), // the repeat is not printed
 			refusal(raft.RequestVote, 5, 6),
@@ -310,7 +321,7 @@ var thesisCases = []timelineCase{
 			{at(record.BecameFollower, 3, 5, 0), {Kind: record.Accepted, Server: 3, Term: 5, Index: 1}},
 			{append1(3, 1, 1), append1(3, 2, 1)},
 			refusal(raft.PreVote, 5, 6),
-			{{Kind: record.LearnedLeader, Server: 3, Term: 5, Peer: 2}},
+			hearsLeader,
 			refusal(raft.PreVote, 5, 7),
 			{{Kind: record.Compacted, Server: 3, Index: 2, EntryTerm: 1}},
 			refusal(raft.PreVote, 5, 8),
@@ -354,16 +365,16 @@ var thesisCases = []timelineCase{
 	{
 		name: "handing over",
 		events: []event{
-			{at(record.BecameLeader, 1, 1, 0)},
+			{at(record.BecameLeader, 1, 1, 0), append1(1, 1, 1)},
 			{transfer(1, raft.NoSuccessor)},
 			{transfer(2, 0)}, {transfer(2, 0)},
-			{timeoutNow}, {timeoutNow},
+			{holds(2, 1), timeoutNow}, {timeoutNow},
 			{{Kind: record.TimerFired, Server: 1, Number: uint64(raft.TransferTimer), Term: 1}},
 			{{Kind: record.TimerFired, Server: 1, Number: uint64(raft.TransferTimer), Term: 1}},
 			{sent(record.Delivered, raft.Message{Type: raft.TimeoutNow, From: 1, To: 2, Term: 1}),
 				at(record.BecameCandidate, 2, 2, 0)},
 		},
-		lines: "0:n1 1:n1 2:n1 3:n1 4:n1 6:n1 8:n2",
+		lines: "0:n1 0:n1 1:n1 2:n1 3:n1 4:n1 6:n1 8:n2",
 	},
 	{
 		name: "a type of message that someone has added",

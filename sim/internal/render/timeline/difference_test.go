@@ -299,3 +299,19 @@ func TestDifferenceOfRealServers(t *testing.T) {
 	}
 	golden.Printf(t, "%s", sentence)
 }
+
+func TestDiff_NamesTheSameEventInBothOrders(t *testing.T) {
+	records := numbered(9)
+	nextEvent, nextTime := slices.Clone(records), slices.Clone(records)
+	nextEvent[5].Event++
+	nextTime[5].At++
+	for _, later := range [][]record.Record{nextEvent, nextTime} {
+		for _, d := range []*timeline.Difference{
+			diff(t, playing(records), playing(later)), diff(t, playing(later), playing(records)),
+		} {
+			if want := records[5]; d.Event != want.Event || d.At != want.At {
+				t.Errorf("got event %d at %v, want event %d at %v", d.Event, d.At, want.Event, want.At)
+			}
+		}
+	}
+}

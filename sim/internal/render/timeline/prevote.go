@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/record"
 )
 
@@ -23,11 +24,13 @@ func (s *Printer) printPreCandidate(c *step, server *serverView) {
 	why := ""
 	switch {
 	case server.Term > c.before.Term && c.before.Role == raft.Leader:
-		why = s.sprintf("steps down as leader of %v%s; sees %v from %v: ", c.before.Term,
-			s.releasedText(c, server), server.Term, c.delivered.Server)
+		why = s.sprintf("steps down as leader of %v%s; %s: ", c.before.Term,
+			s.releasedText(c, server), s.newTermText(c, server))
 	case server.Term > c.before.Term && c.delivered.Kind != 0: // in a guest or an old trace
-		why = s.sprintf("sees %v from %v: ", server.Term, c.delivered.Server)
-	case c.before.Role != raft.PreCandidate && s.otherInput(c) != "":
+		why = s.newTermText(c, server) + ": "
+	case c.before.Role == raft.Leader:
+		why = s.sprintf("stops leading in %v: ", c.before.Term)
+	case !c.mayBeTimeout():
 		why = s.otherInput(c)
 	case c.before.Role == raft.Candidate:
 		why = s.sprintf("times out with only %s in %v%s: ", s.votesOf(c.server, c.before.Votes),
@@ -43,19 +46,30 @@ func (s *Printer) printPreCandidate(c *step, server *serverView) {
 	s.printServer(c.server, why+s.preVoteText(c, server))
 }
 
+// preVoteResultText describes the pre-votes of a server that starts an election, as the prefix of a
+// line.
+func (s *Printer) preVoteResultText(c *step) string {
+	m := s.cluster.Membership(c.server)
+	if !tracker.HasMajority(c.preVotes, m) {
+		return s.sprintf("%shas %ss from %s: ", s.otherInput(c), s.vocab.PreVote(),
+			names(c.preVotes))
+	}
+	return s.sprintf("wins the %s with %s: ", s.vocab.PreVote(), s.quorumText(c.preVotes, m))
+}
+
 // printPreVotes prints a rejected pre-vote. If a server repeats its pre-vote, the repeat is counted
 // in [attempts] instead of being printed. Granted pre-votes are listed with the election that
 // follows.
 func (s *Printer) printPreVotes(c *step, server *serverView) {
 	if c.preVoteRequests.to != 0 && c.became != record.BecamePreCandidate {
 		s.attempts.preVoting = s.attempts.preVoting.With(c.server)
-		s.attempts.preVotes[c.server] = c.preVotes
+		s.attempts.preVotes[c.server] = c.before.Votes
 		s.noteAttempt(c.server)
 	}
 	if first := c.termReports &^ server.reportsTo; first != 0 && s.options.Protocol == "" {
 		server.reportsTo |= first
-		s.printServer(c.server, s.sprintf("reports %v and each later one to %s, whose term was "+
-			"stale", server.Term, names(first)))
+		s.printServer(c.server, s.sprintf("reports %v to %s; later reports are omitted",
+			server.Term, names(first)))
 	}
 	asked := &c.delivered
 	if c.preVoteReply.Kind == 0 || c.preVoteReply.Success || asked.Message != raft.PreVote ||
@@ -94,10 +108,11 @@ func (s *Printer) preVoteRetryText(a *attempts, id raft.ServerID, term raft.Term
 // §9.6), or returns "".
 func (s *Printer) becauseOfLeader(server *serverView) string {
 	const waits = ", and waits for the minimum election timeout"
+	isGuest := s.options.Protocol != "" // a guest may not report when that timeout ends
 	switch {
-	case server.Leader != raft.None:
-		return s.sprintf(": it still follows %v, the leader of %v", server.Leader, server.Term)
-	case s.options.Protocol != "": // a guest may not report when that timeout ends
+	case server.Leader != raft.None && (isGuest || server.justHeard != raft.None):
+		return ": it still follows " + s.followedText(server)
+	case isGuest:
 	case server.justHeard != raft.None:
 		return s.sprintf(": it has just heard from leader %v", server.justHeard) + waits
 	case server.justRestarted:

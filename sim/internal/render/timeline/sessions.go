@@ -14,11 +14,19 @@ func skipReason(r *record.Record) string {
 	case r.Outcome == 0 || r.Success:
 		return ""
 	case r.Outcome == record.Superseded:
-		return "it is superseded by a later request of its session"
-	case r.Outcome == record.NoSession:
+		return "the store treats it as superseded by a later request of its session"
+	case r.Outcome.NotDone():
 		return vocabulary.Outcome(r.Outcome)
 	}
-	return "it is a duplicate"
+	return "the store treats it as a duplicate"
+}
+
+// noteExecuted stores whether the command in the Applied record r was executed.
+func (s *Printer) noteExecuted(r *record.Record) {
+	if r.Index > s.applied {
+		s.applied = r.Index
+		remember(s.executed, raft.LogState{Index: r.Index, Term: r.EntryTerm}, skipReason(r) == "")
+	}
 }
 
 // skippedMax is the maximum number of skipped commands printed per step.
