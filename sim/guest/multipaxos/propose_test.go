@@ -2,6 +2,7 @@ package multipaxos
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"raftkv/raft"
@@ -38,5 +39,72 @@ func TestAcceptancesOfAnEarlierBallotDoNotCount(t *testing.T) {
 	c.step(n1, raft.Input{Type: raft.Receive, Message: &late})
 	if n1.chosen >= slot {
 		t.Error("n1 chose a value that only two of five servers accepted in its ballot")
+	}
+}
+
+// valuesInFlight returns the number of values in the messages that are in flight to a server.
+func (c *cluster) valuesInFlight(to raft.ServerID) int {
+	count := 0
+	for _, m := range c.inFlight {
+		if m.To == to {
+			count += len(m.Entries)
+		}
+	}
+	return count
+}
+
+func TestLeader_ResendsOnceUntilAcceptorResponds(t *testing.T) {
+	c := newCluster(3)
+	c.elect(1)
+	c.settle()
+	c.request(1, "put x")
+	for range 10 {
+		c.heartbeat(1)
+	}
+	if got := c.valuesInFlight(3); got != 2 {
+		t.Fatalf("got %d copies of the value after 10 heartbeats, want the original and one resend", got)
+	}
+
+	// Both copies are lost. n3 responds to a later heartbeat, which allows another resend.
+	c.inFlight = nil
+	c.heartbeat(1)
+	c.settle()
+	c.heartbeat(1)
+	if got := c.valuesInFlight(3); got != 1 {
+		t.Fatalf("got %d copies of the value after n3 responded, want 1", got)
+	}
+	c.settle()
+	if got := c.hosts[3].chosen; got != 2 {
+		t.Errorf("n3 has learned through slot %d, want 2", got)
+	}
+}
+
+func TestLeader_LimitsBytesInFlight(t *testing.T) {
+	const requests = 10
+	for _, test := range []struct{ size, want int }{
+		{100, requests},
+		{windowBytes / 4, 4},
+		{windowBytes/4 - 1, 5}, // the last value may exceed the limit
+		{2 * windowBytes, 1},
+	} {
+		c := newCluster(3)
+		c.elect(1)
+		c.settle()
+		for range requests {
+			c.request(1, strings.Repeat("x", test.size))
+		}
+		if got := c.valuesInFlight(3); got != test.want {
+			t.Errorf("size %d: got %d values in flight, want %d", test.size, got, test.want)
+		}
+		c.settle(3)
+		c.heartbeat(1)
+		c.heartbeat(1)
+		if got := c.valuesInFlight(3); got != test.want {
+			t.Errorf("size %d: got %d values in the resend, want %d", test.size, got, test.want)
+		}
+		c.settle()
+		if got := c.hosts[3].chosen; got != 1+requests {
+			t.Errorf("size %d: n3 has learned through slot %d, want %d", test.size, got, 1+requests)
+		}
 	}
 }
