@@ -57,6 +57,8 @@ func TestLeader_ResendsOnceUntilAcceptorResponds(t *testing.T) {
 	c := newCluster(3)
 	c.elect(1)
 	c.settle()
+	c.heartbeat(1)
+	c.settle()
 	c.request(1, "put x")
 	for range 10 {
 		c.heartbeat(1)
@@ -98,6 +100,7 @@ func TestLeader_LimitsBytesInFlight(t *testing.T) {
 		}
 		c.settle(3)
 		c.heartbeat(1)
+		c.settle()
 		c.heartbeat(1)
 		if got := c.valuesInFlight(3); got != test.want {
 			t.Errorf("size %d: got %d values in the resend, want %d", test.size, got, test.want)
@@ -106,5 +109,27 @@ func TestLeader_LimitsBytesInFlight(t *testing.T) {
 		if got := c.hosts[3].chosen; got != 1+requests {
 			t.Errorf("size %d: n3 has learned through slot %d, want %d", test.size, got, 1+requests)
 		}
+	}
+}
+
+// TestLeader_DoesNotResendToSlowAcceptor checks a link on which a window takes longer than a
+// heartbeat interval, so that the acceptor makes progress only at some heartbeats.
+func TestLeader_DoesNotResendToSlowAcceptor(t *testing.T) {
+	c := newCluster(3)
+	c.elect(1)
+	c.settle()
+	for range 3 {
+		c.request(1, strings.Repeat("x", windowBytes))
+	}
+	for window := range 3 {
+		for range 4 {
+			c.heartbeat(1)
+		}
+		if got := c.valuesInFlight(3); got != 1 {
+			t.Fatalf("window %d: got %d values in flight, want 1", window, got)
+		}
+		c.deliverLink(1, 3)
+		c.sync(c.hosts[3])
+		c.deliverLink(3, 1)
 	}
 }
