@@ -33,10 +33,10 @@ func TestTimeline_AgreesWithRecords(t *testing.T) {
 					t.Errorf("stress@%d: %s", seed, problem)
 				}
 			}
+			rapid.Check(t, func(t *rapid.T) { check(t, rapid.Uint64Range(1, 1e9).Draw(t, "seed")) })
 			for _, seed := range []uint64{1, 10, 18, 62, 88, 106, 107, 147, 188, 201} {
 				check(t, seed)
 			}
-			rapid.Check(t, func(t *rapid.T) { check(t, rapid.Uint64Range(1, 1e9).Draw(t, "seed")) })
 			for _, c := range claims {
 				if checked[c.name] == 0 {
 					t.Errorf("no line matches the pattern for %s: has its wording changed?", c.name)
