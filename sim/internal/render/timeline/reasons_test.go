@@ -7,6 +7,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -190,5 +191,31 @@ func TestPaxos_SkippedSlotIsNotAccepted(t *testing.T) {
 	}))
 	if len(lines) != 1 || !strings.HasPrefix(lines[0].What, "has slot 3 ") {
 		t.Errorf("got %+v, want a line that names only slot 3", lines)
+	}
+}
+
+// TestSummaries_AreNotDatedBeforeTheirContents delays a summary until after another update.
+func TestSummaries_AreNotDatedBeforeTheirContents(t *testing.T) {
+	for name, events := range map[string][]event{
+		"a gap is filled": {
+			{at(record.Accepted, 2, 1, 2)}, {at(record.Persisted, 2, 1, 2)}, {at(record.Accepted, 2, 1, 1)},
+		},
+		"the leader applies last": {
+			{at(record.BecameLeader, 1, 1, 0), at(record.Committed, 1, 1, 1)},
+			{at(record.Applied, 2, 1, 1), at(record.Applied, 3, 1, 1)}, {at(record.Applied, 1, 1, 1)},
+		},
+	} {
+		_, lines := renderLines(t, timeline.Options{Servers: 3}, stream(events))
+		if last := lines[len(lines)-1]; last.At != vtime.Time(2*ms) {
+			t.Errorf("%s: got %+v, want a line at 2ms", name, last)
+		}
+	}
+}
+
+func TestSnapshots_EachGetsALine(t *testing.T) {
+	_, lines := renderLines(t, timeline.Options{Servers: 3},
+		stream([]event{{sent(record.Sent, sendsTo(1, 5)), sent(record.Sent, sendsTo(3, 8))}}))
+	if len(lines) != 2 || !strings.Contains(lines[0].What, "n1 a snapshot through entry 5") {
+		t.Errorf("got %+v, want a line for entry 5 to n1, and one for entry 8 to n3", lines)
 	}
 }
