@@ -2,6 +2,7 @@ package lab
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/analysis/metrics"
@@ -173,6 +174,28 @@ func TestUnavailability_ExcludesOnlyAStartupBeforeTheFirstFault(t *testing.T) {
 		}
 		if r := runFigure(t, "follower.toml", "fault=["+faults+"]"); r.Unavailable != want {
 			t.Errorf("%s: unavailable for %v, want %v", faults, r.Unavailable, want)
+		}
+	}
+}
+
+// n3 has just restarted and is far behind, so the leader rejects writes until it aborts the transfer.
+func TestVerdictShowsTheOutageOfAFailedTransfer(t *testing.T) {
+	s := parse(t, "transfer", `num_nodes = 3
+network.bandwidth = "1MB"
+workload = {stop = "4s", mix = {write = 1}, value_size = "5KB", think_time = "20ms", retry = "100ms"}
+fault = [
+	{at = "500ms", do = "crash", node = "n3", for = "2500ms"},
+	{at = "3.1s", do = "transfer_leader", node = "n3"},
+]`)
+	const transfer = vtime.Time(3100 * vtime.Millisecond)
+	for seed := uint64(1); seed <= 10; seed++ {
+		r := new(Lab).Run(s, seed, nil)
+		if r.Elections != 1 || r.outage.To < transfer || r.Unavailable < 150*vtime.Millisecond {
+			t.Fatalf("seed %d: got %d elections and the outage %+v, want an aborted transfer",
+				seed, r.Elections, r.outage)
+		}
+		if got := r.unavailableText(); !strings.HasPrefix(got, formatDuration(r.Unavailable)) {
+			t.Errorf("seed %d: the verdict shows %q, want an outage of %v", seed, got, r.Unavailable)
 		}
 	}
 }
