@@ -34,14 +34,21 @@ class Editor {
   tell(mistakes) {
     if (!mistakes.length && !this.wrong.size) return;
     this.wrong = new Map(mistakes.map(m => [m.line, m]));
-    $("mistakes").replaceChildren(...mistakes.map(mistake => {
-      const { line, column, text } = mistake;
-      if (!line) return element("li", {}, text);
-      const button = element("button", {}, element("b", {}, "line " + line), " " + text);
-      button.addEventListener("click", () => this.goTo(line, column));
-      return element("li", {}, button);
-    }));
+    $("mistakes").replaceChildren(...mistakes.map(mistake => this.item(mistake)));
     this.draw();
+  }
+
+  // warn lists the warnings as links to their lines.
+  warn(warnings) {
+    $("warnings").replaceChildren(...warnings.map(w => this.item({ ...w, text: "warning: " + w.text })));
+  }
+
+  // item returns the list item of an error or a warning.
+  item({ line, column, text }) {
+    if (!line) return element("li", {}, text);
+    const button = element("button", {}, element("b", {}, "line " + line), " " + text);
+    button.addEventListener("click", () => this.goTo(line, column));
+    return element("li", {}, button);
   }
 
   goTo(line, column) {

@@ -127,6 +127,7 @@ class Play extends Page {
     document.body.classList.toggle("stale", !answer?.heading && !answer?.told);
     if (!answer) return showStatus("stopped", "Stopped. ", this.resume);
     this.editor.tell(answer.mistakes);
+    this.editor.warn(answer.warnings ?? []);
     if (answer.mistakes.some(m => m.line) && $("text").closest(".folded")) this.lessons.showControls(true);
     if (answer.told) return this.serverLogs.tell(answer, () => turn === this.turn);
     document.body.classList.toggle("empty", !answer.heading && !this.shown);

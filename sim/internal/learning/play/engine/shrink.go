@@ -23,7 +23,7 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 	}
 	format := func(c *shrink.Case) string { return string(c.TOML(s.Name+" with seed "+seed, 80)) }
 	runs := 0
-	found, fails := shrink.Shrink(s, number, shrink.Options{
+	found, fails := shrink.Shrink(s.Scenario, number, shrink.Options{
 		Events: shrinkEvents,
 		Continue: func() bool {
 			if runs++; runs%progressInterval == 0 {
