@@ -74,7 +74,12 @@ type Mistake struct {
 	order       int    // order of the source
 	replacement string // see Replacement
 	details     string // further lines; see [Reader.ErrorWithDetails]
+	provisional bool   // see [IsProvisional]
 }
+
+// IsProvisional reports whether m warns of a setting that further requests or faults can make
+// effective. Such a warning holds only if the document describes the whole run.
+func IsProvisional(m Mistake) bool { return m.provisional }
 
 // Replacement returns the corrected TOML that m suggests for a malformed value, such as "5ms" for
 // an unquoted 5ms. It returns "" for other kinds of error.

@@ -103,6 +103,13 @@ func (r *Reader) Warnf(at Position, format string, args ...any) {
 	r.Warnings = append(r.Warnings, newMistake(at, fmt.Sprintf(format, args...)))
 }
 
+// WarnProvisionally is like [Reader.Warnf] for a warning for which [IsProvisional] is true.
+func (r *Reader) WarnProvisionally(at Position, format string, args ...any) {
+	m := newMistake(at, fmt.Sprintf(format, args...))
+	m.provisional = true
+	r.Warnings = append(r.Warnings, m)
+}
+
 // ErrorWithDetails reports one error whose message may have several lines, such as the output of a
 // compiler.
 func (r *Reader) ErrorWithDetails(at Position, message string) {
