@@ -48,9 +48,7 @@ func (r *Rehearsal) Run(seeds campaign.Seeds, o campaign.Options) error {
 	if err := r.surveyAll(unstoppable); err != nil {
 		return err
 	}
-	slices.SortStableFunc(r.steps, func(a, b int) int {
-		return cmp.Compare(r.surveys[0].faults[a].at, r.surveys[0].faults[b].at)
-	})
+	r.sortSteps()
 	r.addTrials()
 	for ; r.tried < len(r.surveys); r.tried++ {
 		outcomes, err := []outcome{}, error(nil)
@@ -92,6 +90,13 @@ func (r *Rehearsal) surveyAll(o campaign.Options) error {
 			r.surveys = append(r.surveys, w)
 			return true
 		},
+	})
+}
+
+// sortSteps orders the steps by their start times in the first survey.
+func (r *Rehearsal) sortSteps() {
+	slices.SortStableFunc(r.steps, func(a, b int) int {
+		return cmp.Compare(r.surveys[0].faults[a].at, r.surveys[0].faults[b].at)
 	})
 }
 
