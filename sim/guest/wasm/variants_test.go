@@ -205,6 +205,25 @@ func TestForgottenAcceptGetsAHint(t *testing.T) {
 	}
 }
 
+// TestSoleVoter_MayCommitAtOnceOnlyIfItWaitsForDisk checks a module that counts an entry as soon
+// as it has saved it.
+func TestSoleVoter_MayCommitAtOnceOnlyIfItWaitsForDisk(t *testing.T) {
+	deeptest.OnlyFull(t, "it compiles modules")
+	eager := edits{
+		"static void append(", "static void commit(void);\nstatic void append(",
+		"sim_save_log(last, &log[last], 1);", "sim_save_log(last, &log[last], 1), match_index[id] = last, commit();",
+		"sim_accept(request, last, current_term);", "sim_accept(request, last, current_term), done();",
+	}
+	blocking := slices.Concat(eager, edits{state, state + "\nSIM_CAN(wait_for_disk)"})
+	if r := firstViolation(parse(t, build(t, blocking), loneServer), 10); r != nil {
+		t.Errorf("with wait_for_disk: got %+v, want no violation", *r.Violation)
+	}
+	r := firstViolation(parse(t, build(t, eager), loneServer), 1)
+	if r == nil || r.Violation.Check != check.CommitDurable {
+		t.Errorf("without wait_for_disk: want a violation of %v", check.CommitDurable)
+	}
+}
+
 // TestFaultyVariantsFail checks that the checks still detect bugs, and name their category.
 func TestFaultyVariantsFail(t *testing.T) {
 	deeptest.Only(t, "it compiles many modules")
