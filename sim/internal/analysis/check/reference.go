@@ -23,8 +23,10 @@ const notes = `
 Each violation is labeled with its category and, if the Raft paper or thesis states the rule, with
 the section. In JSON, "category" is "safety", "liveness", "invariant", "sanity", or "contract".
 A "contract" violation is a breach of the adapter contract: an implementation misused the
-simulator's interface. It is reported under no_panic, and its message says what to change. A leader
-that denies being the leader is reported under sessions, in the category "liveness".
+simulator's interface. It is reported under no_panic, and its message names the broken rule. The
+library may be at fault too: a correct adapter passes on its errors, such as a commit index beyond
+the end of the log. A leader that denies being the leader is reported under sessions, in the
+category "liveness".
 
 With raft/, sessions also fails if the simulated server drops a request without a response, or if a
 client keeps using a session that has failed. And liveness fails if a healed member keeps a request
