@@ -3,6 +3,7 @@ package disk_test
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"raftkv/raft"
@@ -204,6 +205,26 @@ func TestHardStateAndEntriesOfAWriteAreAtomic(t *testing.T) {
 	d.Crash()
 	wantTerms(t, d, 5)
 	wantHardState(t, d, 5, 2)
+}
+
+func TestWrite_ReportsEntriesBeyondTheLog(t *testing.T) {
+	for name, earlier := range map[string]*raft.Output{
+		"after a gap":           entries(3, 1),
+		"after a discarded log": install(snapshotThrough(1, 7), true),
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newDisk(losing)
+			d.Write(entries(1, 1, 1, 1, 1, 1))
+			d.Write(earlier)
+			defer func() {
+				got := recover()
+				if message, _ := got.(string); !strings.HasPrefix(message, "disk: ") {
+					t.Errorf("got the panic %v, want a report of the disk", got)
+				}
+			}()
+			d.Write(entries(5, 7))
+		})
+	}
 }
 
 func TestWrite_TruncatesLogAtSaveFrom(t *testing.T) {
