@@ -15,6 +15,7 @@ import (
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/scenario"
 )
 
 // zooWith runs sim zoo with the arguments.
@@ -61,6 +62,7 @@ func TestZooCommand(t *testing.T) {
 		t.Errorf("list: %d, %s%s", code, stdout, stderr)
 	}
 	checkZooRun(t, "late-append-truncates", "append_agrees")
+	checkZooRun(t, "late-candidate-waits", "liveness") // its case needs the seed in its file
 	if !deeptest.Deep {
 		return // a bug outside raft and kv recompiles most of the simulator
 	}
@@ -78,6 +80,32 @@ func TestZooCommand(t *testing.T) {
 	// reported times would differ.
 	if _, again, _ := zooWith(hunt...); again != found {
 		t.Errorf("what was found is hunted again: %s, first %s", again, found)
+	}
+}
+
+// TestZooRun_ShowsEveryBug checks that sim zoo run shows each bug with a run that detects it.
+func TestZooRun_ShowsEveryBug(t *testing.T) {
+	deeptest.Only(t, "it builds sim for each bug")
+	shareZooBuild(t)
+	bugs, _, err := bugsNamed(nil)
+	if err != nil || len(bugs) == 0 {
+		t.Fatalf("got %d bugs and the error %v", len(bugs), err)
+	}
+	for _, b := range bugs {
+		t.Run(b.Name, func(t *testing.T) {
+			if b.Expects() {
+				code, stdout, stderr := zooWith("run", b.Name)
+				if code != exitPass || !strings.Contains(stdout, "\nUNMET") {
+					t.Errorf("exit code %d, want a run that misses an expectation:\n%s%s", code, stdout, stderr)
+				}
+				return
+			}
+			s, err := scenario.Parse("", []byte(b.Case))
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkZooRun(t, b.Name, s.Expect.Check) // the case passes only if it violates that check
+		})
 	}
 }
 
