@@ -70,3 +70,58 @@ func TestDifferentPanicsAreDifferentFailures(t *testing.T) {
 		}
 	}
 }
+
+func assert(holds bool) {
+	if !holds {
+		panic("a leader has no vote")
+	}
+}
+
+func failsInElection() { assert(false) }
+func failsInCommit()   { assert(false) }
+
+// runPanicker returns the result of a run in which bug panics.
+func runPanicker(t *testing.T, bug func()) lab.Result {
+	t.Helper()
+	s, err := scenario.Parse("panics.toml", []byte("protocol = \"panicker\"\nnum_nodes = 3"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	panickerBug = bug
+	return new(lab.Lab).Run(s, 1, nil)
+}
+
+// Both runs have the same trace, which omits the function.
+func TestPanicsInOneHelperAreDifferentFailures(t *testing.T) {
+	election, commit := runPanicker(t, failsInElection), runPanicker(t, failsInCommit)
+	for _, version := range []int{20, scenario.SimulationVersion, scenario.SimulationVersion + 1} {
+		saved := scenario.Saved{
+			Version: version, Failure: "no_panic", Hash: election.Hash.String(), Identity: election.Identity(),
+		}
+		if c := election.Compare(saved); c != nil && !c.SameFailure {
+			t.Errorf("version %d: %q differs from itself", version, saved.Identity)
+		}
+		if c := commit.Compare(saved); c == nil || c.SameFailure {
+			t.Errorf("version %d: %q is the same failure as %q", version, commit.Identity(), saved.Identity)
+		}
+	}
+}
+
+func TestPanicMatchesIdentityOfEarlierRelease(t *testing.T) {
+	const trap = "Assertion failed: i > last (m.c: on_append: 7); WebAssembly trap: unreachable (in abort)"
+	for identity, bug := range map[string]func(){
+		"no_panic: panicked: a leader has no vote, in lab_test.assert": failsInCommit,
+		"no_panic: panicked: has entry N; Assertion failed: i > last (m.c: on_append: N); WebAssembly trap: " +
+			"unreachable (in abort), in lab_test.TestPanicMatchesIdentityOfEarlierRelease": func() {
+			panic("has entry 4; " + trap)
+		},
+	} {
+		saved := scenario.Saved{Version: 20, Failure: "no_panic", Hash: "1", Identity: identity}
+		if r := runPanicker(t, bug); r.Identity() == identity || !r.Compare(saved).SameFailure {
+			t.Errorf("got %q, want a new identity that matches %q", r.Identity(), identity)
+		}
+		if r := runPanicker(t, indexesInCommit); r.Compare(saved).SameFailure {
+			t.Errorf("%q matches %q", r.Identity(), identity)
+		}
+	}
+}

@@ -124,8 +124,7 @@ func (p Program) checkShrunk(t *testing.T, run string) {
 // TestALongCaseComesFromAnotherSeed has a run whose own case has over 100 lines.
 func TestALongCaseComesFromAnotherSeed(t *testing.T) {
 	deeptest.Only(t, "it shrinks several runs")
-	bugs, _ := loadZoo(t)
-	p := built(t, &bugs[slices.IndexFunc(bugs, func(b Bug) bool { return b.Name == "whole-again-unnoticed" })])
+	p := builtBug(t, "whole-again-unnoticed")
 	saved := filepath.Join(t.TempDir(), "run")
 	if p.command(t.Context(), "stress@70257", "-q", "-out", saved).Run() == nil {
 		t.Fatal("the run passes")
