@@ -10,10 +10,12 @@ import (
 
 // preVoteText describes a pre-vote and the servers that it asks (thesis §9.6).
 func (s *Printer) preVoteText(c *step, server *serverView) string {
+	if c.preVoteRequests.to == 0 {
+		return "starts a " + s.vocab.PreVote()
+	}
 	return s.sprintf("starts a %s for %s, asking %s%s%s", s.vocab.PreVote(),
-		s.vocab.NextTerm(server.Term), names(c.preVoteRequests.reached()),
-		s.logEndText(&server.Log),
-		c.preVoteRequests.lossText(server))
+		s.vocab.NextTerm(server.preVote.term-1), names(c.preVoteRequests.reached()),
+		s.logEndText(server.preVote.last, server), c.preVoteRequests.lossText(server))
 }
 
 // firstLeaderPrefix explains why a server starts an election at time 0 instead of after a random
@@ -33,7 +35,7 @@ func (s *Printer) printPreCandidate(c *step, server *serverView) {
 	case !c.mayBeTimeout():
 		why = s.otherInput(c)
 	case c.before.Role == raft.Candidate:
-		why = s.sprintf("times out with only %s in %v%s: ", s.votesOf(c.server, c.before.Votes),
+		why = s.sprintf("times out with %s in %v%s: ", s.votesOf(c.server, c.before.Votes),
 			c.before.Term, s.votesNeededText(c.server, c.before.Votes))
 	case s.now == 0:
 		why = firstLeaderPrefix

@@ -44,7 +44,6 @@ func applies(outcome record.Outcome) event {
 // the evidence for a phrase. The other is what a server with a bug might do.
 func TestReasons_NeedEvidence(t *testing.T) {
 	var (
-		read      = event{readRecord(record.TakenToRead), readRecord(record.Answered)}
 		follows   = event{{Kind: record.LearnedLeader, Server: 3, Term: 1, Peer: 1}, arrives(entries(3, 1, 0))}
 		rejection = raft.Message{Type: raft.AppendEntriesResponse, From: 2, To: 1, Term: 1, PrevLogIndex: 1}
 		rejects   = raft.Message{Type: raft.AppendEntriesResponse, From: 2, To: 1, Term: 1}
@@ -53,6 +52,9 @@ func TestReasons_NeedEvidence(t *testing.T) {
 		}
 		compacts = record.Record{Kind: record.Compacted, Server: 1, Index: 1}
 		proposes = []event{{put(record.Invoked)}, {put(record.Proposed)}}
+		reads    = []event{{readRecord(record.Invoked)}, {readRecord(record.TakenToRead)}}
+		stands   = at(record.BecameCandidate, 2, 2, 0)
+		asks     = raft.Message{Type: raft.RequestVote, From: 2, To: 3, Term: 2, LastLogIndex: 1, LastLogTerm: 1}
 		demoted  = raft.Membership{Voters: raft.SetOf(2, 3)}
 	)
 	for _, test := range []struct {
@@ -60,8 +62,6 @@ func TestReasons_NeedEvidence(t *testing.T) {
 		with, without []event // follow the events in leading
 		last          event
 	}{
-		{"under its lease", []event{{holds(2, 1)}}, nil, read},
-		{"under its lease", []event{{holds(2, 1)}}, []event{{holds(2, 1)}, {fires(1, raft.LeaseTimer)}}, read},
 		{
 			"lost contact with a majority",
 			[]event{{holds(2, 1)}, {fires(1, raft.ElectionTimer)}}, []event{{holds(2, 1)}},
@@ -128,13 +128,25 @@ func TestReasons_NeedEvidence(t *testing.T) {
 		},
 		{
 			"is no longer leader",
-			[]event{{readRecord(record.Invoked)}, {readRecord(record.TakenToRead)}, {at(record.BecameFollower, 1, 2, 0)}},
-			[]event{{readRecord(record.Invoked)}, {readRecord(record.TakenToRead)}},
+			append(reads[:2:2], event{at(record.BecameFollower, 1, 2, 0)}), reads,
 			event{readRecord(record.Refused)},
 		},
 		{
-			"that it took effect", append(proposes[:2:2], applies(record.OK)),
+			"that it was executed", append(proposes[:2:2], applies(record.OK)),
 			append(proposes[:2:2], applies(record.NoSession)), event{put(record.Returned)},
+		},
+		{
+			"may still", proposes,
+			append(proposes[:2:2], event{append1(2, 1, 2), at(record.Committed, 2, 2, 1), at(record.Crashed, 1, 0, 0)}),
+			event{put(record.Returned)},
+		},
+		{
+			"votes for itself", []event{{stands, {Kind: record.Written, Server: 2, Term: 2, Peer: 2}}},
+			[]event{{stands, {Kind: record.Written, Server: 2, Term: 2}}}, nil,
+		},
+		{
+			"(its log ends with entry 1", []event{{append1(2, 1, 1)}}, []event{{append1(2, 1, 1), append1(2, 2, 1)}},
+			event{stands, sent(record.Sent, asks)},
 		},
 		{
 			"never arrived", []event{{put(record.Invoked)}, {put(record.Missed)}},
@@ -146,7 +158,7 @@ func TestReasons_NeedEvidence(t *testing.T) {
 		},
 	} {
 		t.Run(test.phrase, func(t *testing.T) {
-			options := timeline.Options{Servers: 3, Clients: 1, Width: 300, Leases: true}
+			options := timeline.Options{Servers: 3, Clients: 1, Width: 300}
 			timelineOf := func(events []event) string {
 				return render(t, options, stream(slices.Concat(leading, events, []event{test.last})))
 			}
@@ -160,11 +172,15 @@ func TestReasons_NeedEvidence(t *testing.T) {
 	}
 }
 
-func TestLease_NeedsTheSetting(t *testing.T) {
+// TestLease_IsNeverAssumed checks a read that is served at once. The server may have a lease, or a bug.
+func TestLease_IsNeverAssumed(t *testing.T) {
 	events := []event{{holds(2, 1)}, {readRecord(record.TakenToRead), readRecord(record.Answered)}}
-	text := render(t, timeline.Options{Servers: 3, Clients: 1}, stream(slices.Concat(leading, events)))
-	if strings.Contains(text, "lease") {
-		t.Errorf("a leader without leases serves a read under one:\n%s", text)
+	for _, leases := range []bool{false, true} {
+		options := timeline.Options{Servers: 3, Clients: 1, Width: 300, Leases: leases}
+		text := render(t, options, stream(slices.Concat(leading, events)))
+		if strings.Contains(text, "its lease") || strings.Contains(text, "leases") != leases {
+			t.Errorf("with leases = %v, want only that setting to be named:\n%s", leases, text)
+		}
 	}
 }
 

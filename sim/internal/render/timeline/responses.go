@@ -9,7 +9,7 @@ import (
 )
 
 // responses holds what a server has heard from its peers since it last became leader. It is the
-// evidence for a confirmed read, a lease, and a lost majority.
+// evidence for a confirmed read and for a lost majority.
 type responses struct {
 	// answered holds, for each peer, the event in which the leader sent the newest request that the
 	// peer had received when it responded.
@@ -18,7 +18,6 @@ type responses struct {
 	asked [raft.MaxServers + 1]uint64
 
 	sinceQuorumCheck raft.ServerSet // the peers that have responded since the election timer fired
-	sinceLeaseEnded  raft.ServerSet // the peers that have responded since the lease timer fired
 }
 
 // A messageID identifies a message between servers.
@@ -29,6 +28,9 @@ type messageID struct {
 
 // noteRound stores the event of a leader's request, or of the request that a response follows.
 func (s *Printer) noteRound(r *record.Record) {
+	if !s.hasReads {
+		return // the message can confirm none
+	}
 	id := messageID{r.Server, r.Peer, r.Number}
 	switch r.Message {
 	case raft.AppendEntries, raft.InstallSnapshot:
@@ -58,17 +60,6 @@ func (s *Printer) noteDelivered(r *record.Record) {
 func (r *responses) add(from raft.ServerID, event uint64) {
 	r.answered[from] = max(r.answered[from], event)
 	r.sinceQuorumCheck = r.sinceQuorumCheck.With(from)
-	r.sinceLeaseEnded = r.sinceLeaseEnded.With(from)
-}
-
-// onTimer forgets the responses that no longer count after a timer has fired.
-func (r *responses) onTimer(timer raft.Timer) {
-	switch timer {
-	case raft.ElectionTimer:
-		r.sinceQuorumCheck = 0
-	case raft.LeaseTimer:
-		r.sinceLeaseEnded = 0
-	}
 }
 
 // confirmationText returns a clause that names the voters that have responded to a request that a
@@ -86,20 +77,6 @@ func (s *Printer) confirmationText(leader raft.ServerID, since uint64) string {
 		return ""
 	}
 	return fmt.Sprintf("is confirmed as leader by %s, ", names(ids))
-}
-
-// leaseText says how a server can serve a read at once. It names a lease only if a majority has
-// responded since the last one ended. A server that is a majority by itself needs no explanation.
-func (s *Printer) leaseText(id raft.ServerID) string {
-	server, m := &s.servers[id], s.cluster.Membership(id)
-	isGranted := tracker.HasMajority(server.responses.sinceLeaseEnded.With(id), m)
-	switch {
-	case tracker.HasMajority(raft.SetOf(id), m):
-		return ""
-	case s.options.Leases && server.Role == raft.Leader && isGranted:
-		return " under its lease"
-	}
-	return " without waiting for a round of heartbeats"
 }
 
 // lostMajorityText says why a leader steps down after a timeout, without a higher term.

@@ -82,7 +82,7 @@ var claims = []claim{
 		`^sees `+entriesPattern+` (?:on|accepted by) a majority(?: of \d+)? \(`+serversPattern+`\)`,
 		`^sees `+entriesPattern+` (?:on|accepted by) `+serversPattern+`:`,
 	), (*history).checkMajority},
-	{"outcomes", patterns(`: unknown, after .*(?:take effect|took effect|no effect|never arrived)`),
+	{"outcomes", patterns(`: unknown, after .*(?:take effect|took effect|was executed|no effect|never arrived)`),
 		(*history).checkOutcome},
 }
 
@@ -238,6 +238,8 @@ func (h *history) checkOutcome(s sentence) (problem string) {
 	return problem
 }
 
+var saysExecuted = regexp.MustCompile(`that it (took effect|was executed)`)
+
 func (h *history) checkOutcomeOf(what string, returned *record.Record) string {
 	ofRequest := func(kind record.Kind) []*record.Record {
 		return slices.DeleteFunc(slices.Clone(h.byKind[kind]), func(r *record.Record) bool {
@@ -250,12 +252,14 @@ func (h *history) checkOutcomeOf(what string, returned *record.Record) string {
 	switch {
 	case ofRequest(record.Invoked)[0].Action == record.Get:
 		return "a get has no effect"
-	case strings.Contains(what, "that it took effect") && !isExecuted:
+	case saysExecuted.MatchString(what) && !isExecuted:
 		return "it has not been executed"
 	case strings.Contains(what, "had no effect") && executedIn != 0:
 		return fmt.Sprintf("it is executed in event %d", executedIn)
 	case strings.Contains(what, "may still") && (isExecuted || returned.Index != 0):
 		return "it has been executed, or its session has expired"
+	case strings.Contains(what, "may still") && h.isOutdated(proposals[0], returned.Event):
+		return "an entry of a later term precedes it"
 	case strings.Contains(what, "never arrived") && len(proposals)+len(ofRequest(record.Refused)) > 0:
 		return "a server receives it"
 	}
