@@ -108,6 +108,7 @@ func (o Outcome) Compare(saved scenario.Saved, r *lab.Result) *lab.Comparison {
 	// failure and the saved file has no trace hash.
 	if c == nil {
 		c = &lab.Comparison{Version: saved.Version, Failure: saved.Failure, SameFailure: true}
+		c.Identity = saved.Identity
 	}
 	c.SimilarRuns, c.SimilarUnmet, c.Similar = o.Runs, o.Unmet, o.Failing != nil
 	if saved.Symptom != "" {

@@ -6,8 +6,8 @@ import (
 )
 
 // helper matches the name of a function that fails on behalf of its callers, such as assert.
-var helper = regexp.MustCompile(
-	`(^|\.)(?i:\w*assert|must|panic|fatal)(f|[A-Z_]\w*)?(\[\.\.\.\])?$`)
+var helper = regexp.MustCompile(`(^|\.)((?i:\w*assert|must|panic|fatal)(f|[A-Z_]\w*)?|` +
+	`(?i:check|ensure|invariant|require|unreachable)f?)(\[\.\.\.\])?$`)
 
 // PanicPlace names the function of a panic, given its calls from the innermost on. It adds the
 // caller of a helper such as assert, which many bugs share.

@@ -6,6 +6,7 @@ func TestPanicPlace_AddsTheCallerOfAHelper(t *testing.T) {
 	for function, isHelper := range map[string]bool{
 		"raftkv/raft.assert": true, "raftkv/raft.(*Node).assertf": true, "main.debugAssert": true,
 		"main.must[...]": true, "main.mustLead": true, "zap.Panicf": true, "main.assert.func1": true,
+		"raftkv/raft.invariant": true, "main.requiref": true, "raftkv/raft.(*Node).checkQuorum": false,
 		"raftkv/raft.(*Node).abortTransfer": false, "example.com/assert.Step": false, "main.muster": false,
 	} {
 		want := StableName(function)
