@@ -184,6 +184,17 @@ func TestLease_IsNeverAssumed(t *testing.T) {
 	}
 }
 
+// TestRejectedVote_ProtectsALeaderOnlyWithCheckQuorum lets n3 adopt a term and reject its candidate.
+func TestRejectedVote_ProtectsALeaderOnlyWithCheckQuorum(t *testing.T) {
+	events := []event{hearsLeader, {at(record.BecameFollower, 3, 6, 0)}, refusal(raft.RequestVote, 6, 6)}
+	for _, checkQuorum := range []bool{false, true} {
+		text := render(t, timeline.Options{Servers: 3, Width: 300, CheckQuorum: checkQuorum}, stream(events))
+		if strings.Contains(text, "has just heard") != checkQuorum {
+			t.Errorf("with CheckQuorum = %v, want the reason only with that option:\n%s", checkQuorum, text)
+		}
+	}
+}
+
 // TestRepeatedElection_ComesBeforeItsEffects delivers a request that was lost at first.
 func TestRepeatedElection_ComesBeforeItsEffects(t *testing.T) {
 	ask := func(term raft.Term) raft.Message {
