@@ -35,7 +35,8 @@ func completeAssignment(typed string) (found []suggestion) {
 		path = path[:len(path)-1] // the last component is incomplete
 	}
 	for _, part := range path {
-		if at = at.member(part); at == nil {
+		at = at.member(part)
+		if at == nil {
 			return nil
 		}
 	}

@@ -74,7 +74,8 @@ func (o *exploreOptions) startFromTranscript(transcript, name string) error {
 		return errors.New("with a transcript, you cannot use -set or combine -event with -part")
 	}
 	from, place := name, explore.Position{Label: strings.Trim(o.part, "()")}
-	if place.Commands = int(min(o.event, 1<<30)); place.Commands > 0 {
+	place.Commands = int(min(o.event, 1<<30))
+	if place.Commands > 0 {
 		from += fmt.Sprintf(", command %d", place.Commands)
 	} else if place.Label != "" {
 		from += " (" + place.Label + ")"

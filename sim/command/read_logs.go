@@ -39,7 +39,8 @@ func readLogs(sh *shell, operands []string) (log *lines.Log, notes []string, err
 			notes = append(notes, text.ShellQuote(name)+" was read up to this error: "+err.Error())
 		}
 	}
-	if log = r.Log(); len(log.Facts) == 0 && unread != nil {
+	log = r.Log()
+	if len(log.Facts) == 0 && unread != nil {
 		return nil, nil, unread
 	}
 	unused := slices.DeleteFunc(names, func(name string) bool {

@@ -266,7 +266,8 @@ func (p *stepper) show(server string) error {
 	world := p.at.World
 	if server != "" {
 		var known bool
-		if world, known = world.Around(server); !known {
+		world, known = world.Around(server)
+		if !known {
 			return fmt.Errorf("no server %q at this point in the run; use a name such as n1",
 				server)
 		}

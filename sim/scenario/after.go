@@ -14,7 +14,8 @@ func checkAfter(r *toml.Reader, n, after *toml.Node) {
 	if before := stateOf(r).named[name]; before == nil || before == n {
 		hint := ""
 		// Errors beyond the first MaxMistakes are never printed, so they need no suggestion.
-		if stateOf(r).unknownAfter++; stateOf(r).unknownAfter <= MaxMistakes {
+		stateOf(r).unknownAfter++
+		if stateOf(r).unknownAfter <= MaxMistakes {
 			hint = text.DidYouMean(name, otherNames(n))
 		}
 		r.Reject(after, `no other fault has this name in its "as" key%s`, hint)

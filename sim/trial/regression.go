@@ -40,7 +40,8 @@ func (f failureDir) recheck(t *testing.T, s scenario.Resolved, path string, budg
 		searched = replay.Search(s.Scenario, s.Saved, &r.Result, budget)
 	}
 	if similar := searched.Failing; similar != nil {
-		if r = verify(similar, searched.Controls); !r.IsKnownFailure() {
+		r = verify(similar, searched.Controls)
+		if !r.IsKnownFailure() {
 			path = f.save(t, similar, &r.Result)
 		}
 	}

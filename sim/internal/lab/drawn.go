@@ -10,7 +10,8 @@ import (
 // it generated. Running the copy with the same seed produces the same trace hash. If s has no such
 // random choices, Drawn returns the result of [scenario.Scenario.ForSeed].
 func (l *Lab) Drawn(s *scenario.Scenario, seed uint64) *scenario.Scenario {
-	if s = s.ForSeed(seed); !s.Cluster.Draws() {
+	s = s.ForSeed(seed)
+	if !s.Cluster.Draws() {
 		return s
 	}
 	l.resetUnobserved(s, seed)

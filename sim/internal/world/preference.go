@@ -90,7 +90,8 @@ func (c *Config) busiestRegion() (region string) {
 		if p.Client == 0 {
 			continue
 		}
-		if clients[p.Region]++; clients[p.Region] > most {
+		clients[p.Region]++
+		if clients[p.Region] > most {
 			region, most = p.Region, clients[p.Region]
 		}
 	}

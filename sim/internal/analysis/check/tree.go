@@ -258,7 +258,8 @@ func (t *logTree) prune(log prefix) {
 	kept := append(t.nodes[:baseLog], root)
 	for old := log + 1; int(old) < len(t.nodes); old++ {
 		n := t.nodes[old]
-		if n.parent = t.moved[n.parent]; n.parent != emptyLog {
+		n.parent = t.moved[n.parent]
+		if n.parent != emptyLog {
 			t.moved[old] = prefix(len(kept))
 			kept = append(kept, n)
 		}

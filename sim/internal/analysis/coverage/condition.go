@@ -85,7 +85,8 @@ func ParseCondition(text string) (Condition, error) {
 	}
 	c := Condition{Nth: 1}
 	var known bool
-	if c.What, known = Named(words[0]); !known {
+	c.What, known = Named(words[0])
+	if !known {
 		err := conditionErrorf(unknownMark,
 			"unknown coverage point %q; run sim help marks for a list", words[0])
 		err.Word, err.Candidates = words[0], Names(All())
@@ -97,7 +98,8 @@ func ParseCondition(text string) (Condition, error) {
 		}
 	}
 	if numbered {
-		if c.Nth, known = parseNumber(number, NthMax); !known {
+		c.Nth, known = parseNumber(number, NthMax)
+		if !known {
 			return Condition{}, conditionErrorf(badNumber,
 				"invalid occurrence number %q; want #1 to #%d", "#"+number, NthMax)
 		}

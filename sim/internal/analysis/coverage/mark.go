@@ -219,7 +219,8 @@ func (s *Set) Next(m Mark) Mark {
 	word := int(m / 64)
 	rest := s[word] &^ (1<<(m%64+1) - 1)
 	for rest == 0 {
-		if word++; word == len(s) {
+		word++
+		if word == len(s) {
 			return 0
 		}
 		rest = s[word]

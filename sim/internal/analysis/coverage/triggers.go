@@ -100,7 +100,8 @@ func (t *Triggers) count(r *record.Record, m Mark) {
 		if !w.matches(r) || w.pattern != nil && !w.pattern.MatchString(matchedText(r)) {
 			continue
 		}
-		if w.remaining--; w.remaining == 0 {
+		w.remaining--
+		if w.remaining == 0 {
 			t.met = append(t.met, w.number)
 		}
 	}

@@ -261,7 +261,8 @@ func second(v *edn.Value) *edn.Value {
 // split unwraps v into its key and register value.
 func (s valueShape) split(v *edn.Value) (key string, value *edn.Value, ok bool) {
 	if s.keyed {
-		if value = second(v); value == nil {
+		value = second(v)
+		if value == nil {
 			return "", nil, false
 		}
 		key, v = plainText(&v.Items[0]), value

@@ -126,7 +126,8 @@ func readList(o *record.Operation, list *edn.Value) error {
 		return fmt.Errorf("invalid :value %.*s; want a list, because the key has an :append",
 			quoteMax, list.String())
 	}
-	if o.Read = listValue(list); o.Read == "" {
+	o.Read = listValue(list)
+	if o.Read == "" {
 		o.Outcome = record.KeyMissing
 	}
 	return nil

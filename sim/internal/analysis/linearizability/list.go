@@ -89,7 +89,8 @@ func (h *History) listOf(requests []*record.Operation) *list {
 func (h *History) splitReads(reads []listRequest) bool {
 	for i := range reads {
 		if r := &reads[i]; r.Outcome == record.OK {
-			if r.tokens = h.Tokens(r.Read); r.tokens == nil {
+			r.tokens = h.Tokens(r.Read)
+			if r.tokens == nil {
 				return false
 			}
 		}

@@ -30,7 +30,8 @@ func (l *Load) Observe(r *record.Record) {
 	}
 	switch r.Kind {
 	case record.Invoked:
-		if l.Sent++; l.Sent == 1 {
+		l.Sent++
+		if l.Sent == 1 {
 			l.first, l.from = r.At, r.At
 		}
 		l.from = min(l.from, DueAt(r)) // otherwise, a backlog would raise the throughput

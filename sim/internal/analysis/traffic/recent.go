@@ -71,7 +71,8 @@ func (l *Log) collect(
 		if link == nil || link.isFull {
 			continue
 		}
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			for _, link := range slices.Concat(links[0][:], links[1][:]) {
 				if link.lines > 0 && !link.isFull {
 					all[link.current].IsPartial = true

@@ -39,7 +39,8 @@ func shrinkGenerated(s *scenario.Scenario, seed uint64, o Options) (best Case, f
 		defer func() { all.spend(h.spent) }()
 		return h.shrink(s, seed)
 	}
-	if best, fails = shrink(s, seed, originalEvents); !fails {
+	best, fails = shrink(s, seed, originalEvents)
+	if !fails {
 		return best, false
 	}
 	var found, finding uint64

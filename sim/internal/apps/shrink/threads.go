@@ -77,7 +77,8 @@ func (h *shrinker) tryWithoutFaults() bool {
 	o := outlineOf(&h.best)
 	o.keepDuration = true
 	isProtocol := func(d *scenario.Setting) bool { return d.Path() == "protocol" }
-	if s = o.read(world.Filter(o.settings, isProtocol), &h.best); s == nil {
+	s = o.read(world.Filter(o.settings, isProtocol), &h.best)
+	if s == nil {
 		return false
 	}
 	c, old := &s.Cluster, &h.best.Scenario.Cluster

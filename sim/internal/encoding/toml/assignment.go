@@ -100,7 +100,8 @@ func (r *Reader) assign(root *Node, a Assignment, order int) {
 				step.Key, step.Key, path[i+1].Key)
 			return
 		}
-		if of, fields = of.descend(at, step, path[i+1], fields); of == nil {
+		of, fields = of.descend(at, step, path[i+1], fields)
+		if of == nil {
 			r.Errorf(at, "%s does not exist (indexes start at 0)", pathString(path[:i+2]))
 			return
 		}
@@ -216,7 +217,8 @@ func MemberNamed(members []Member, key string) *Member {
 func (n *Node) descend(at Position, s, next pathStep, members []Member) (*Node, []Member) {
 	c := n.Child(s.Key)
 	if s.Key == "" {
-		if c = n.element(s.index); c == nil {
+		c = n.element(s.index)
+		if c == nil {
 			return nil, nil
 		}
 	}

@@ -82,7 +82,8 @@ func (r *Reader) extend(data string, size int) string {
 // bytes of memory. Reading those tables then takes none.
 func (r *Reader) LimitData(root *Node, longest int64, memory uint64) {
 	size := dataSize(root, longest, map[string]int64{})
-	if r.hasTooMuchData = size > memory; r.hasTooMuchData {
+	r.hasTooMuchData = size > memory
+	if r.hasTooMuchData {
 		r.Errorf(root.At, "the distinct keys and values total %d MB, but memory is limited to "+
 			"%d MB; use fewer of them, or a smaller size", size>>20, memory>>20)
 	}

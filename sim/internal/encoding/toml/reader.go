@@ -203,7 +203,8 @@ func (r *Reader) RejectUnknownKeys(n *Node, members []Member) {
 			continue
 		}
 		n.HasUnknownKeys = true
-		if unknown++; unknown > MaxErrors {
+		unknown++
+		if unknown > MaxErrors {
 			r.Errorf(c.At, "unknown key %q", Truncate(c.Key)) // not shown, so skip the suggestion
 			continue
 		}

@@ -31,7 +31,8 @@ func (d *harness) propose() {
 // none.
 func (d *harness) receive(from raft.ServerID, term raft.Term, m raft.Message) raft.Message {
 	m.From, m.To, m.Term = from, 1, term
-	if m = d.toServer(m); m.Type == raft.InstallSnapshot {
+	m = d.toServer(m)
+	if m.Type == raft.InstallSnapshot {
 		m.Membership, m.Data, m.Done = d.members(), d.snapshotOf(m.LastIncluded).Data, true
 	}
 	d.deliver(fmt.Sprintf("n1 receives from %v: %s", from, describe(&m)),
@@ -161,7 +162,8 @@ func (p *peer) respond(m *raft.Message) raft.Message {
 				p.log = append(p.log[:at:at], e.Term)
 			}
 		}
-		if a.Success, a.MatchIndex = true, at+raft.Index(len(m.Entries)); a.MatchIndex > 0 {
+		a.Success, a.MatchIndex = true, at+raft.Index(len(m.Entries))
+		if a.MatchIndex > 0 {
 			a.MatchTerm = p.log[a.MatchIndex-1]
 		}
 	}

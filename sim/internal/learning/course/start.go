@@ -73,7 +73,8 @@ func expand(solution []byte, step int) (program string, todos []todo) {
 		number, _ := strconv.Atoi(m[3])
 		switch {
 		case kind == "end":
-			if depth--; depth < hidden {
+			depth--
+			if depth < hidden {
 				hidden = 0
 			}
 		case kind == "step":

@@ -65,7 +65,8 @@ func (l *loader) loadAll(dir string) (*pkg, error) {
 	if err != nil {
 		return nil, err
 	}
-	if raft.constructor = raft.findConstructor(); raft.constructor == "" {
+	raft.constructor = raft.findConstructor()
+	if raft.constructor == "" {
 		return nil, fmt.Errorf("%s: want the lab's func Make(peers, me, persister, applyCh)", dir)
 	}
 	raft.pruneTester()
@@ -106,7 +107,8 @@ func (l *loader) load(dir, stub string) (*pkg, error) {
 	if slices.ContainsFunc(l.packages, collides) {
 		p.path += "_" + strconv.Itoa(len(l.packages))
 	}
-	if l.packages = append(l.packages, p); len(l.packages) > packagesMax {
+	l.packages = append(l.packages, p)
+	if len(l.packages) > packagesMax {
 		return nil, fmt.Errorf("the solution imports more than %d packages", packagesMax)
 	}
 	if dir == "" {

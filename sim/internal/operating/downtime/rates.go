@@ -146,7 +146,8 @@ func parseDuration(s string) (vtime.Duration, error) {
 		}
 		n, _ := new(big.Rat).SetString(parts[1]) // termPattern matches only valid numbers
 		total.Add(total, times(n, big.NewRat(int64(unit), 1)))
-		if rest = rest[len(parts[0]):]; rest == "" {
+		rest = rest[len(parts[0]):]
+		if rest == "" {
 			break
 		}
 	}

@@ -183,7 +183,8 @@ func (c *conversion) compareToWitnesses(voters, arbiters, passive int) {
 		"can. In MongoDB, it never does."
 	const stores = "In the scenario, an arbiter stores data, so some writes succeed that MongoDB " +
 		"would not acknowledge."
-	switch c.onlyOne = voters > 1 && voters-arbiters-passive == 1; {
+	c.onlyOne = voters > 1 && voters-arbiters-passive == 1
+	switch {
 	case c.onlyOne:
 		c.caveats = append(c.caveats, leads)
 		return

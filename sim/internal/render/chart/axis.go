@@ -59,7 +59,8 @@ func log2(n int64) int64 {
 	log := int64(whole)
 	for range 12 {
 		log <<= 1
-		if mantissa, _ = bits.Mul64(mantissa, mantissa); mantissa>>63 == 1 {
+		mantissa, _ = bits.Mul64(mantissa, mantissa)
+		if mantissa>>63 == 1 {
 			log++
 		} else {
 			mantissa <<= 1

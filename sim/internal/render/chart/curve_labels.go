@@ -68,7 +68,8 @@ func (c *Curves) covered(x, y scale) (points, lines []region) {
 func (r region) movedAside(taken, lines []region) (place region, ok bool) {
 	for _, gap := range []coord{pointRadius, pointRadius + 2*r.halfHeight} {
 		free := freeOf(r.around(gap), taken)
-		if free = append(freeOf(free, lines), free...); len(free) > 0 {
+		free = append(freeOf(free, lines), free...)
+		if len(free) > 0 {
 			return free[0], true
 		}
 	}

@@ -41,7 +41,8 @@ func (s *Printer) holdsBack(at vtime.Time, r row) bool {
 		p.printed++
 		return false
 	}
-	if p.tail = append(p.tail, timedRow{at, r}); len(p.tail) > partLines {
+	p.tail = append(p.tail, timedRow{at, r})
+	if len(p.tail) > partLines {
 		p.tail, p.omitted = p.tail[1:], p.omitted+1
 	}
 	return true

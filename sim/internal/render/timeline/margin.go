@@ -30,7 +30,8 @@ func (s *Printer) printMargin() {
 	case m.lagSince == 0:
 		m.lagSince = s.now + 1
 	}
-	if m.stale = m.lagSince != 0 && s.now+1 < m.lagSince.Add(s.options.LagGrace); m.stale {
+	m.stale = m.lagSince != 0 && s.now+1 < m.lagSince.Add(s.options.LagGrace)
+	if m.stale {
 		now = soon // ignore lagging servers during the grace period
 	} else if m.lagSince != 0 {
 		why = " until " + names(s.cluster.Lagging()) + pick(s.cluster.Lagging().Len() == 1,

@@ -86,7 +86,8 @@ func (all *RuleMatcher) match(r *record.Record, from, to Party) {
 			rule.Type != 0 && rule.Type != r.Message {
 			continue
 		}
-		if all.matched[i]++; all.matched[i] == rule.Nth {
+		all.matched[i]++
+		if all.matched[i] == rule.Nth {
 			all.Matches = append(all.Matches, RuleMatch{Rule: i, Sent: *r})
 		}
 	}

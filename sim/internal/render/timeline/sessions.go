@@ -44,7 +44,8 @@ func (s *Printer) gatherSkipped(r *record.Record) {
 		return
 	}
 	s.lastSkipped = raft.LogState{Index: r.Index, Term: r.EntryTerm}
-	if c.skippedCount++; c.skippedCount <= skippedMax {
+	c.skippedCount++
+	if c.skippedCount <= skippedMax {
 		c.skipped = append(c.skipped, *r)
 	}
 }

@@ -59,7 +59,8 @@ func (c Cache) trim(limit int64) {
 		case strings.HasPrefix(name, draftPrefix) && e.isIdle():
 			os.RemoveAll(e.path)
 		case entryName.MatchString(name):
-			if limit -= sizeOf(e.path); limit < 0 && e.isIdle() {
+			limit -= sizeOf(e.path)
+			if limit < 0 && e.isIdle() {
 				// Rename first, so that a process that needs the entry writes a new one.
 				draft := filepath.Join(filepath.Dir(e.path), draftPrefix+name)
 				os.Rename(e.path, draft)

@@ -69,7 +69,8 @@ func tokensInBase64(encoded string) (all []string) {
 		}
 		return findTokens(string(value))
 	}
-	if all = decode(encoded); len(all) > 0 {
+	all = decode(encoded)
+	if len(all) > 0 {
 		return all
 	}
 	for _, part := range tokenInBase64.FindAllString(encoded, -1) {

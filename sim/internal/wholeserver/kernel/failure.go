@@ -29,7 +29,8 @@ func (p *Process) admitWrite(n *files.Node, offset int64, size int) (int, errno)
 	if p.Disk.Failing && p.host.Random(writeFailureOdds) == 0 {
 		return 0, p.diskError("write", n.Path, errIO)
 	}
-	if size = p.Files.Fitting(n, offset, size); size == 0 {
+	size = p.Files.Fitting(n, offset, size)
+	if size == 0 {
 		return 0, p.diskError("write", n.Path, errno(files.ErrNoSpace))
 	}
 	return size, 0

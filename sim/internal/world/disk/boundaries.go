@@ -45,7 +45,8 @@ func (b *boundaries) first() uint64 { return min(b.slots[0].First, b.slots[1].Fi
 // read returns the bytes in both slots.
 func (b *boundaries) read() (bytes [2][]byte) {
 	for i := range b.slots {
-		if bytes[i] = b.slots[i].bytes; bytes[i] == nil {
+		bytes[i] = b.slots[i].bytes
+		if bytes[i] == nil {
 			bytes[i] = b.slots[i].Append(nil)
 		}
 	}

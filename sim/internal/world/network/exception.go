@@ -145,7 +145,8 @@ func (n *Network) ApplyExceptions(
 		if !e.Concerns(about.Type, now) || e.Request != 0 && e.Request != about.Request {
 			continue
 		}
-		if e.sent++; e.sent == e.Nth {
+		e.sent++
+		if e.sent == e.Nth {
 			fate = e.apply(fate)
 		}
 	}

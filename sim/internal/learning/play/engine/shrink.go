@@ -26,7 +26,8 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 	found, fails := shrink.Shrink(s.Scenario, number, shrink.Options{
 		Events: shrinkEvents,
 		Continue: func() bool {
-			if runs++; runs%progressInterval == 0 {
+			runs++
+			if runs%progressInterval == 0 {
 				progress(runs, "")
 			}
 			return true

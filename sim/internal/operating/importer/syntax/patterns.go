@@ -24,7 +24,8 @@ func parseUnit(src string) ([]Command, *Error) {
 		}
 		if !continued {
 			m := unitKey.FindStringSubmatch(line)
-			if keep = m != nil; keep {
+			keep = m != nil
+			if keep {
 				verb := map[string]string{"Environment": "export", "EnvironmentFile": "."}[m[1]]
 				line = verb + " " + line[len(m[0]):]
 			}

@@ -147,7 +147,8 @@ func tokenLength(s string, depth int) int {
 			return i + 1
 		case closer == "'", closer != ")" && strings.IndexByte("'(", s[i]) >= 0:
 		default:
-			if n = tokenLength(s[i:], depth+1); n < 0 {
+			n = tokenLength(s[i:], depth+1)
+			if n < 0 {
 				return -1
 			}
 		}

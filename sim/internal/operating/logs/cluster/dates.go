@@ -29,7 +29,8 @@ func (d dates) complete(f *lines.Fact, at time.Time) time.Time {
 	if at.IsZero() {
 		return at
 	}
-	if at = at.Add(d[f.Stream].ahead); HasYear(at) {
+	at = at.Add(d[f.Stream].ahead)
+	if HasYear(at) {
 		return at
 	}
 	return at.AddDate(d[f.Stream].years, 0, d[f.Stream].days)

@@ -13,8 +13,8 @@ import (
 func (c *Cluster) dropOldCluster(logs []serverLog) {
 	starts, oldEnd := make([]int, len(logs)), time.Time{}
 	for i, log := range logs {
-		if starts[i] = log.lastRecreation(); starts[i] > 0 &&
-			log[starts[i]].from.After(c.Recreated) {
+		starts[i] = log.lastRecreation()
+		if starts[i] > 0 && log[starts[i]].from.After(c.Recreated) {
 			c.Recreated, oldEnd = log[starts[i]].from, log[starts[i]-1].from
 		}
 	}

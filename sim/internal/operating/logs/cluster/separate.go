@@ -185,7 +185,8 @@ func hostsWithSameID(log *lines.Log) nameSet {
 		if host == "" || !isSmallID(number) {
 			continue
 		}
-		if hosts[number] = hosts[number].with(host); len(hosts[number]) > 1 {
+		hosts[number] = hosts[number].with(host)
+		if len(hosts[number]) > 1 {
 			return hosts[number]
 		}
 	}

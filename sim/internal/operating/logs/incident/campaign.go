@@ -44,7 +44,8 @@ func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 	case lines.VoteRequested, lines.RejectionReceived:
 		if s.role == 0 && e.Self != "" { // the log starts during an election
 			c := a.campaignOf(e.Server, e)
-			if c.Elections, c.Open, c.PreVote = 1, true, e.Message == raft.PreVote; !c.PreVote {
+			c.Elections, c.Open, c.PreVote = 1, true, e.Message == raft.PreVote
+			if !c.PreVote {
 				c.Term = e.Term
 			}
 		}
@@ -84,7 +85,8 @@ func (a *analyzer) noteRequest(s *serverState, e *Event) {
 	if c == nil && a.servers[e.Peer].role != 0 {
 		return // a delayed request
 	}
-	if c = a.campaignOf(e.Peer, e); c.Elections == 0 {
+	c = a.campaignOf(e.Peer, e)
+	if c.Elections == 0 {
 		c.Last, c.Open = e, false
 	}
 	if e.Kind == lines.VoteIgnored && s.leading == nil {

@@ -55,7 +55,8 @@ var symptoms = []string{
 
 func (p *Problem) classify() {
 	text, _ := p.First.Quote()
-	if text = strings.ToLower(text); strings.Contains(text, "took too long") {
+	text = strings.ToLower(text)
+	if strings.Contains(text, "took too long") {
 		text = "took too long" // the line includes keys, which may contain any phrase
 	}
 	contains := func(phrase string) bool { return strings.Contains(text, phrase) }

@@ -120,7 +120,8 @@ func hostIn(text []byte) []byte {
 
 // firstName returns the first word in s that can be a name and precedes any JSON object.
 func firstName(s []byte) []byte {
-	if s, _, _ = bytes.Cut(s, []byte("{")); bytes.HasSuffix(bytes.Trim(s, " "), []byte(`","`)) {
+	s, _, _ = bytes.Cut(s, []byte("{"))
+	if bytes.HasSuffix(bytes.Trim(s, " "), []byte(`","`)) {
 		s = bytes.Join(bytes.Split(bytes.Trim(s, `" ,`), []byte(`","`)), []byte(" ")) // CSV
 	}
 	for word, rest := nextWord(s); len(word) > 0; word, rest = nextWord(rest) {
@@ -185,7 +186,8 @@ func nameIn(word []byte) []byte {
 		word, _, _ = bytes.Cut(pod, []byte("/"))
 	}
 	name, _, _ := bytes.Cut(word, []byte(":"))
-	if name = bytes.TrimSuffix(name, []byte(".log")); digits(name) {
+	name = bytes.TrimSuffix(name, []byte(".log"))
+	if digits(name) {
 		return nil // a process ID
 	} else if bytes.IndexByte(name, '[') > 0 && bytes.HasSuffix(name, []byte("]")) {
 		return name // partly redacted

@@ -72,7 +72,8 @@ func startsRecord(text []byte, within bool) bool {
 		if n < 0 {
 			return false
 		}
-		if i += n; clockAt(text, i-2) {
+		i += n
+		if clockAt(text, i-2) {
 			return true
 		}
 	}

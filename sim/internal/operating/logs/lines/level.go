@@ -34,7 +34,8 @@ func levelOf(text []byte) (level Level, begin int) {
 	}
 	// A collector's own level says little about the line that it wraps.
 	if at := payloadIn(text); at > 0 {
-		if level, begin = levelOf(stringAt(text[at-1:])); level != 0 && level != Unleveled {
+		level, begin = levelOf(stringAt(text[at-1:]))
+		if level != 0 && level != Unleveled {
 			return level, at + begin
 		}
 	}
@@ -42,7 +43,8 @@ func levelOf(text []byte) (level Level, begin int) {
 		if !endsOrStartsLevel[c] {
 			continue
 		}
-		if level, begin = levelAt(text, i); level != 0 {
+		level, begin = levelAt(text, i)
+		if level != 0 {
 			return level, begin
 		}
 	}

@@ -77,7 +77,8 @@ func isCrash(s []byte) bool {
 
 func hasFailureWord(message []byte) bool {
 	for s, word := message, []byte(nil); len(s) > 0; s = s[min(len(word)+1, len(s)):] {
-		switch word = firstLetters(s); string(word) {
+		word = firstLetters(s)
+		switch string(word) {
 		case "error", "Error", "failed", "Failed", "failure", "cannot", "could", "unable", "Unable",
 			"timed", "timeout", "too", "exceeded", "expected", "mismatch", "rejected", "refused",
 			"denied", "corrupt", "corrupted", "invalid", "killed", "Killed", "alarm", "unhealthy",

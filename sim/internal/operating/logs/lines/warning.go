@@ -60,7 +60,8 @@ func (r *Reader) warn(text []byte) {
 	}
 	s, at := r.header.stream, timestamp{}
 	if level == Fatal || !cached && !r.header.matches(text, header) {
-		if s, at = r.streamOf(text, begin, end); at.resolution > 0 {
+		s, at = r.streamOf(text, begin, end)
+		if at.resolution > 0 {
 			r.header.set(text, header, s, level)
 		} else {
 			at, _ = r.previousTime()

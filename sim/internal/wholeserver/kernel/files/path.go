@@ -73,7 +73,8 @@ func (dir *Node) resolve(path string, last LinkPolicy, links *int) (e entry, err
 		if e.node == nil || e.node.Mode.Type() != Symlink || !more && last == NoFollow {
 			continue
 		}
-		if *links++; *links > linksMax {
+		*links++
+		if *links > linksMax {
 			return entry{}, ErrLoop
 		}
 		if e, err = e.dir.resolve(e.node.Target, Follow, links); err != 0 {
