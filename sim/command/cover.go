@@ -51,7 +51,8 @@ func (w *sweepRunner) checkResumed(s *sweep.Subject, set []string) error {
 // writeProfile writes the -coverprofile file, if there is one.
 func (o *sweepReportOptions) writeProfile(sh *shell, r *sweep.Report) error {
 	hasCounters := func(s sweep.Subject) bool { return s.Scenario.Cluster.Server.CoverPkg != "" }
-	switch err := r.Profile().Err(); {
+	err := r.Profile().Err()
+	switch {
 	case o.coverProfile == "":
 		return nil
 	case err != nil:

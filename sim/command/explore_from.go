@@ -58,7 +58,8 @@ func (o *exploreOptions) startFrom(sh *shell, name string) error {
 	if !strings.HasSuffix(name, ".txt") {
 		path = filepath.Join("testdata", "raft", name+".txt")
 	}
-	switch data, err := scenario.OpenFile(path); {
+	data, err := scenario.OpenFile(path)
+	switch {
 	case err == nil:
 		return o.startFromTranscript(text.Decode(data), name)
 	case path == name:

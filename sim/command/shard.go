@@ -61,7 +61,8 @@ func (sh *shell) parseShard(value string) (campaign.Shard, error) {
 // index is invalid.
 func shardNumber(index string, first, count uint64) uint64 {
 	at, err := strconv.ParseUint(index, 10, 32)
-	switch number := at + 1 - first; {
+	number := at + 1 - first
+	switch {
 	case err != nil || number > count:
 		return 0
 	case number == 0:

@@ -49,7 +49,8 @@ func spellOut(d *Setting, c *client.Config, quoted map[string]string) {
 		}
 		return quoted[data]
 	}
-	switch path := d.Path(); {
+	path := d.Path()
+	switch {
 	case path == "workload.keys" && len(c.Keys) > 0:
 		d.Value = "[" + joined(c.Keys, quote) + "]"
 	case path == "workload.script.value":

@@ -42,7 +42,8 @@ const membersMax = 500_000
 
 func checkGroups(r *toml.Reader, n *toml.Node, s *Scenario) {
 	most := membersMax / max(s.Cluster.Servers, 1)
-	switch g := &s.Cluster.Groups; {
+	g := &s.Cluster.Groups
+	switch {
 	case g.Count > most:
 		r.Refuse(n.Child("count"), "at most %d with %d servers", most, s.Cluster.Servers)
 	case g.Step > vtime.Second:

@@ -114,7 +114,8 @@ var party = toml.ValueKind[network.Party]{
 // checkMessage validates a [[message]] table. A delay requires a duration, and a drop must not have
 // one. A message to or from a client must not have a type, and any other no request.
 func checkMessage(r *toml.Reader, n *toml.Node, e *network.Exception) {
-	switch by := n.Child("by"); {
+	by := n.Child("by")
+	switch {
 	case e.Do == network.Delay && by == nil:
 		r.Missing(n, "by", `"100ms"`)
 	case e.Do == network.Drop && by != nil:

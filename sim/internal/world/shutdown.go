@@ -72,7 +72,8 @@ func (in *faultInjector) onExit(id raft.ServerID) {
 // downtimeAfterExit returns the time after which a server that has just stopped by itself restarts.
 func (in *faultInjector) downtimeAfterExit(id raft.ServerID) vtime.Duration {
 	for _, s := range in.shutdowns {
-		switch lasts := in.Fault(s.fault).For; {
+		lasts := in.Fault(s.fault).For
+		switch {
 		case !s.running.Has(id):
 		case in.phase.healed:
 			return min(cmp.Or(lasts, restartDelay), restartDelay)

@@ -42,7 +42,8 @@ func (o *operator) isJoinDue(id raft.ServerID) bool {
 // requestJoin asks the next member to add s, once s has had time to start.
 func (o *operator) requestJoin(s *server.Server) {
 	id, now := s.ID(), o.recorder.Now()
-	switch started := o.world.processes.startedAt[id]; {
+	started := o.world.processes.startedAt[id]
+	switch {
 	case s.State() == server.Down:
 		o.scheduleJoin(id, now)
 	case now.Sub(started) < o.claims.ElectionTimeout:

@@ -79,7 +79,8 @@ func (r roster) tolerates(lost raft.ServerSet) bool {
 
 // status returns the note that describes a server.
 func (r roster) status(id raft.ServerID) frozen.Note {
-	switch isMember := r.certainMembers().Has(id); {
+	isMember := r.certainMembers().Has(id)
+	switch {
 	case r.certainVoters().Has(id):
 		return frozen.IsVoter
 	case isMember && (r.voters | r.mayVote).Has(id):

@@ -46,7 +46,8 @@ func (l *requestLog) requestOf(o *record.Operation) *wholeRequest {
 // classifyVerdict returns the anomaly of the response that a search has rejected, and a sentence
 // about it, which may be empty.
 func (l *requestLog) classifyVerdict(v *linearizability.KeyVerdict, s *survey) (Anomaly, string) {
-	switch r := l.requestOf(v.Answer); {
+	r := l.requestOf(v.Answer)
+	switch {
 	case v.List.Error != 0:
 		return l.classifyList(v)
 	case operation.Of(r.Action).Operands == operation.KeyHolder:

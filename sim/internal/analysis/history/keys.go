@@ -56,7 +56,8 @@ func (h *History) classifyKeys(calls []jepsenCall, s valueShape) map[string]*key
 	}
 	h.Tokens, h.Initials = splitList, map[string]keymodel.State{}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		switch k := keys[key]; {
+		k := keys[key]
+		switch {
 		case hasAppends && hasStrings && k.isString():
 			k.kind, h.Initials[key] = stringKey, keymodel.Holding("")
 		case k.isList() && (hasAppends || h.isOfWorkload):

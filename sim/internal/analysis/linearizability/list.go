@@ -124,7 +124,8 @@ func (l *list) check() (first *KeyVerdict) {
 func (l *list) checkTokens(r listRequest) *KeyVerdict {
 	isSeen := make(map[string]bool, len(r.tokens))
 	for _, token := range r.tokens {
-		switch source := l.appends[token]; {
+		source := l.appends[token]
+		switch {
 		case source == nil || source.Invoked > r.Returned:
 			return l.verdict(r, ListVerdict{Unsent, token, nil},
 				"with %s, although no append of it was sent and accepted", quote(token))

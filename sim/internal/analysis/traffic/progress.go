@@ -119,7 +119,8 @@ func (l *Log) subject(leader raft.ServerID) raft.ServerID {
 func (p *Progress) countMessages() {
 	var delays [raft.MaxServers + 1]vtime.Duration
 	for i := range p.log.steps {
-		switch s := &p.log.steps[i]; {
+		s := &p.log.steps[i]
+		switch {
 		case s.sentAt < p.From || s.isReturn:
 		case s.Kind == record.Delivered:
 			delays[s.Peer] = max(delays[s.Peer], s.At.Sub(s.sentAt))

@@ -102,7 +102,8 @@ func writeMachine(out *os.Root, m *inspect.Machine, output []byte) error {
 // writeFile creates f below root. The owner gets access, because the simulated machine enforces no
 // permissions. A socket becomes an empty file, which likewise keeps its name taken.
 func writeFile(out *os.Root, root string, f *server.File, links map[string]string) error {
-	switch name := root + f.Path; {
+	name := root + f.Path
+	switch {
 	case f.Mode.IsDir():
 		return out.Mkdir(name, f.Mode.Perm()|0o700)
 	case f.Mode.Type() == fs.ModeSymlink:

@@ -78,7 +78,8 @@ func (g *Generator) singleKeys() (all []scenario.Assignment) {
 // agrees reports whether s, which was read from path, has the setting a.
 func (g *Generator) agrees(s *scenario.Scenario, path string, a scenario.Assignment) bool {
 	own := s.Cluster.Faults
-	switch table := a.Key[:strings.IndexAny(a.Key+".", ".[")]; {
+	table := a.Key[:strings.IndexAny(a.Key+".", ".[")]
+	switch {
 	case table == "expect", table == "nemesis", strings.HasPrefix(a.Key, "guest.stalls"):
 		return true // a saved run has none; see excludes
 	case table == "client_faults":

@@ -66,7 +66,8 @@ func (p *Results) Sum() string {
 	var took time.Duration
 	found, missed := 0, 0
 	for i := range p.Findings {
-		switch f := &p.Findings[i]; {
+		f := &p.Findings[i]
+		switch {
 		case f.Strategy != All || f.Runs == 0:
 		case f.Detected[criterion] > 0:
 			found++

@@ -123,7 +123,8 @@ func (b *Bug) apply(root string) (map[string]string, error) {
 			}
 			text = string(data)
 		}
-		switch n := strings.Count(text, c.Text); {
+		n := strings.Count(text, c.Text)
+		switch {
 		case n == 0:
 			return nil, fmt.Errorf("change %d: text not found in %s; if the source has changed, "+
 				"copy the text from it again, including tabs", i+1, c.File)

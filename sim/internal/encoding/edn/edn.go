@@ -144,7 +144,8 @@ func canonicalNumber(word string) string {
 	exponent, _ := strconv.Atoi(parts[4]) // 0 if there is none
 	exponent += len(digits) - len(significant) - len(fraction)
 	const zerosMax = 40
-	switch before := len(significant) + exponent; {
+	before := len(significant) + exponent
+	switch {
 	case exponent > zerosMax || before < -zerosMax:
 		return sign + significant + "e" + strconv.Itoa(exponent)
 	case exponent >= 0:

@@ -73,7 +73,8 @@ func decode(list []field, pointer any, next func() string) {
 	for _, f := range list {
 		eachLeaf(f.in(pointer), func(v reflect.Value) {
 			data := next()
-			switch number, _ := binary.Uvarint([]byte(data)); {
+			number, _ := binary.Uvarint([]byte(data))
+			switch {
 			case v.Kind() == reflect.String:
 				v.SetString(data)
 			case v.CanInt():

@@ -220,7 +220,8 @@ func decimalMark(text string) byte {
 		other = '.'
 	}
 	before, after := text[:at], text[at+1:]
-	switch digits := leadingDigits(after); {
+	digits := leadingDigits(after)
+	switch {
 	case strings.IndexByte(before, other) >= 0:
 		return mark
 	case strings.IndexByte(before, mark) >= 0:

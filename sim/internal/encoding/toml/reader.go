@@ -273,7 +273,8 @@ func (r *Reader) suggestOtherTable(is func(m *Member) bool) string {
 			return fmt.Sprintf(" (did you mean the table %s?)", TableHeader(m, m.Name))
 		}
 		for j := range m.Form.Members {
-			switch inner := &m.Form.Members[j]; {
+			inner := &m.Form.Members[j]
+			switch {
 			case !is(inner):
 			case m.Form.isArray:
 				return fmt.Sprintf(" (did you mean %q in %s?)", inner.Name, TableHeader(m, m.Name))

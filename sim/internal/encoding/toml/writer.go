@@ -183,7 +183,8 @@ func (n *Node) Inline() string {
 			parts = append(parts, c.Inline())
 		}
 	}
-	switch text, isString := n.Value.(string); {
+	text, isString := n.Value.(string)
+	switch {
 	case n.Shape == Table:
 		return "{" + strings.Join(parts, ", ") + "}"
 	case n.Shape == Array:

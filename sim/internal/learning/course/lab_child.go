@@ -32,7 +32,8 @@ func GradeLabInChild(ctx context.Context, path string, asked int, o LabOptions) 
 	cmd.Stderr = &diagnostics
 	out, err := cmd.Output()
 	var v Verdict
-	switch _, exited := errors.AsType[*exec.ExitError](err); {
+	_, exited := errors.AsType[*exec.ExitError](err)
+	switch {
 	case json.Unmarshal(out, &v) == nil && v.Lab != nil:
 	case err != nil && !exited:
 		return v, err

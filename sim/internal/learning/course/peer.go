@@ -144,7 +144,8 @@ func (p *peer) respond(m *raft.Message) raft.Message {
 		Type: raft.AppendEntriesResponse, PrevLogIndex: m.PrevLogIndex, Number: m.Number,
 		Round: m.Round,
 	}
-	switch at := m.PrevLogIndex; {
+	at := m.PrevLogIndex
+	switch {
 	case m.Type == raft.InstallSnapshot:
 		a.Type, a.Done, a.LastIncluded = raft.InstallSnapshotResponse, true, m.LastIncluded
 		a.MatchIndex, a.MatchTerm = m.LastIncluded.Index, m.LastIncluded.Term

@@ -132,7 +132,8 @@ func (l *loader) loadImports(p *pkg) error {
 				continue
 			}
 			dir, stub := l.resolve(p, name)
-			switch first, _, _ := strings.Cut(name, "/"); {
+			first, _, _ := strings.Cut(name, "/")
+			switch {
 			case name == "encoding/gob" && p.name == "labgob":
 				f.replace(spec.Path, strconv.Quote(harness+"/gob"))
 			case dir != "" || stub != "":

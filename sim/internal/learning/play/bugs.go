@@ -43,7 +43,8 @@ var classicBugs = []struct{ name, label string }{
 // source tree.
 func BugOf(root string, b *zoo.Bug) Bug {
 	bug := Bug{Name: b.Name, Label: b.Name, About: b.About, Rule: b.Rule}
-	switch file := b.Changes[0].File; {
+	file := b.Changes[0].File
+	switch {
 	case strings.HasPrefix(file, "raft/"):
 		bug.Protocol = "raft"
 	case strings.HasPrefix(file, "sim/guest/"):

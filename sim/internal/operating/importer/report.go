@@ -76,7 +76,8 @@ func (c *Cluster) summary(set []toml.Assignment) (lines string) {
 
 // method describes how a file was read.
 func (c *Cluster) method(file int) string {
-	switch f := c.reader.Files[file]; {
+	f := c.reader.Files[file]
+	switch {
 	case f.Template:
 		return string(f.Format) + " template, read by pattern matching"
 	case f.IsPatternMatched():

@@ -20,7 +20,8 @@ func (c *conversion) assumeRaft(reason string) {
 
 // requireServer rejects a client agent.
 func (c *conversion) requireServer() {
-	switch role := c.roleOf(); {
+	role := c.roleOf()
+	switch {
 	case role == clientRole:
 		c.rejectCluster("this is a client agent of " + c.title + ", which does not run Raft; " +
 			"import the configuration of a server")
@@ -42,7 +43,8 @@ func (c *conversion) onlyJoins() bool {
 
 // roleBy returns the role that a boolean setting states.
 func (c *conversion) roleBy(names string) role {
-	switch s := c.find(names); {
+	s := c.find(names)
+	switch {
 	case s == nil || syntax.IsUnresolved(s.Value):
 		return unknownRole
 	case c.isSet(names):
@@ -54,7 +56,8 @@ func (c *conversion) roleBy(names string) role {
 func consulRole(c *conversion) role {
 	const server = "server --server --dev server.enabled"
 	isValues := slices.ContainsFunc(c.sources, func(s *source.Source) bool { return s.IsValues })
-	switch mode := c.text("$CONSUL_AGENT_MODE"); {
+	mode := c.text("$CONSUL_AGENT_MODE")
+	switch {
 	case isValues && c.text("server.enabled") == "-", isValues && c.find(server) == nil:
 		if c.text("global.enabled") == "false" {
 			return clientRole
@@ -150,7 +153,8 @@ func etcdRole(c *conversion) role {
 }
 
 func kafkaRole(c *conversion) role {
-	switch roles := c.text("process.roles"); {
+	roles := c.text("process.roles")
+	switch {
 	case strings.Contains(roles, "controller"):
 		return serverRole
 	case roles == "" || syntax.IsUnresolved(roles):
@@ -167,7 +171,8 @@ func (c *conversion) requireKRaft() {
 	if c.roleOf() != serverRole && !isValues { // the replicas need not be controllers
 		c.deployment = deployment{}
 	}
-	switch role := c.roleOf(); {
+	role := c.roleOf()
+	switch {
 	case role == clientRole:
 		c.warn("This server is a broker. The prediction is for the controllers, whose timeouts " +
 			"may differ; import the configuration of a controller.")

@@ -34,7 +34,8 @@ func ClusterOf(s scenario.Resolved) (set []string) {
 	changed := s.Changed()
 	for _, one := range s.Settings() {
 		table := strings.Trim(one.Table, "[]")
-		switch path := one.Path(); {
+		path := one.Path()
+		switch {
 		// Regions refer to clients by name, so a scenario with regions must also pass on the number
 		// of clients, including those of its pools.
 		case path == "num_clients" && len(s.Cluster.Network.Places) > 0:
@@ -83,7 +84,8 @@ func Resize(plan *scenario.Scenario, n int) (set []string, err error) {
 	s.Cluster.Faults = nil
 	for i := range faults {
 		f := &faults[i]
-		switch named := f.Node.Servers; {
+		named := f.Node.Servers
+		switch {
 		case named&^raft.Servers(was) != 0: // the names of new servers depend on the size
 			return nil, errSize
 		case named&lacking == 0:

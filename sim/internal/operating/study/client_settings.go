@@ -36,7 +36,8 @@ func (p *Plan) variation() (v variation) {
 // splitSettings returns the settings of clients, and the others that can affect a study's runs.
 func splitSettings(s *scenario.Scenario) (clients, others []string) {
 	for _, one := range s.Settings() {
-		switch key := one.Path(); {
+		key := one.Path()
+		switch {
 		case slices.Contains(clientKeys, key):
 			clients = append(clients, key+"="+one.Value)
 		case key != "name" && key != "description" && key != "seed" &&

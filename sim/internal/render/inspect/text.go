@@ -129,7 +129,8 @@ func (s *State) removed() (servers names) {
 // durableText formats the last durable entry. It adds a note if the current term or vote is not
 // durable yet.
 func (v *Server) durableText(vocab *vocabulary.Vocabulary) string {
-	switch text := v.Disk.Last.String(); {
+	text := v.Disk.Last.String()
+	switch {
 	case v.Disk.Term != v.Term:
 		return text + vocab.Sprintf(", %v", raft.Term(v.Disk.Term))
 	case v.Disk.Vote != v.Vote:

@@ -115,7 +115,8 @@ func (s *Printer) wasLeaderText(before *tracker.ServerState) string {
 // one.
 func (s *Printer) electionCause(r *record.Record, before *tracker.ServerState) string {
 	timeoutNow := s.inEvent(record.Delivered, raft.TimeoutNow)
-	switch others := before.Votes.Without(r.Server); {
+	others := before.Votes.Without(r.Server)
+	switch {
 	case timeoutNow != nil:
 		return s.sprintf("receives TimeoutNow from %v: ", timeoutNow.Server)
 	case before.Role == raft.Candidate:

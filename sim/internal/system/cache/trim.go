@@ -55,7 +55,8 @@ func (c Cache) trim(limit int64) {
 	}
 	slices.SortFunc(entries, func(a, b directory) int { return b.used.Compare(a.used) })
 	for _, e := range entries {
-		switch name := filepath.Base(e.path); {
+		name := filepath.Base(e.path)
+		switch {
 		case strings.HasPrefix(name, draftPrefix) && e.isIdle():
 			os.RemoveAll(e.path)
 		case entryName.MatchString(name):

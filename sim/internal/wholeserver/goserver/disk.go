@@ -60,7 +60,8 @@ func (m *machine) isExcused() bool { return m.isDamaged || m.hasFailedCall }
 
 func (p *process) LosePower(c *disk.Config, choose func(n int) int) (lost []string) {
 	fate := func() files.Fate {
-		switch x := random.Ratio(choose(int(random.One))); {
+		x := random.Ratio(choose(int(random.One)))
+		switch {
 		case !c.LoseUnsynced:
 			return files.Kept
 		case x < c.Torn:

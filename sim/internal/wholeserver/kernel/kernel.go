@@ -136,7 +136,8 @@ func (m *Machine) Install(name, text string) {
 		m.Files.Create(m.Files.Root, dir, files.Directory|0o700, files.NoFollow)
 	}
 	file, err := m.Files.Create(m.Files.Root, name, files.Regular|0o600, files.NoFollow)
-	switch clean := path.Clean(name); {
+	clean := path.Clean(name)
+	switch {
 	case strings.HasSuffix(name, "/"):
 	case err == files.ErrExist && clean == hostsPath:
 		file, _ = m.Files.Root.Lookup(hostsPath, files.NoFollow)

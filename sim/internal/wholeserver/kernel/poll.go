@@ -63,7 +63,8 @@ func (p *Process) isAnyReady(subscriptions []byte) bool {
 
 // isReadyFor reports whether a subscription is for a descriptor that is ready.
 func (p *Process) isReadyFor(s []byte) bool {
-	switch d := p.descriptor(uint64(binary.LittleEndian.Uint32(s[numberOffset:]))); {
+	d := p.descriptor(uint64(binary.LittleEndian.Uint32(s[numberOffset:])))
+	switch {
 	case s[kindOffset] == onClock:
 		return false
 	case d == nil:

@@ -158,7 +158,8 @@ func tokens(text []byte) (words []string) {
 	var s scanner.Scanner
 	s.Init(token.NewFileSet().AddFile("", -1, len(text)), text, nil, 0)
 	for {
-		switch _, kind, literal := s.Scan(); {
+		_, kind, literal := s.Scan()
+		switch {
 		case kind == token.EOF:
 			return words
 		case kind.IsLiteral():
@@ -213,7 +214,8 @@ func (b *builder) noteImplemented(name string) error {
 	text, err := os.ReadFile(name)
 	words, function := tokens(text), ""
 	for i := 2; i < len(words); i++ {
-		switch isDeclared := words[i-2] == ";"; {
+		isDeclared := words[i-2] == ";"
+		switch {
 		case isDeclared && words[i-1] == "type": // a conversion looks like a call
 			b.implemented[words[i]] = true
 		case isDeclared && words[i-1] == "func":

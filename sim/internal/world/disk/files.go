@@ -123,7 +123,8 @@ func (f *Files) keep(count int) {
 func (f *Files) Crash(d *Disk, ordinal uint64) (lost int) {
 	f.Persist(d)
 	fate := random.Below(d.stream.Draw(ordinal, random.CrashFate), uint64(random.One))
-	switch count := len(f.unsynced); {
+	count := len(f.unsynced)
+	switch {
 	case !d.config.LoseUnsynced:
 		f.keep(count)
 	case fate < uint64(d.config.Torn)+uint64(d.config.Reorder):

@@ -25,7 +25,8 @@ func SplitCommands(src string) ([]Command, *Error) {
 	s := &splitter{src: src, lines: lineCounter{src: src}}
 	for s.at < len(src) {
 		rest := src[s.at:]
-		switch c := rest[0]; {
+		c := rest[0]
+		switch {
 		case c == ' ' || c == '\t':
 			s.at++
 		case c == '\\' && continuation.MatchString(rest):

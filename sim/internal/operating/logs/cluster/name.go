@@ -135,7 +135,8 @@ func (d *directory) addressesAndIDs() (addresses, ids []string) {
 	addresses, ids = make([]string, len(d.servers)), make([]string, len(d.servers))
 	var seen raft.ServerSet
 	for _, name := range d.known {
-		switch id := d.id(name); {
+		id := d.id(name)
+		switch {
 		case isID(name):
 			ids[id-1] = cmp.Or(ids[id-1], name[:minIDLength])
 		case strings.Contains(name, ":") && seen.Has(id):

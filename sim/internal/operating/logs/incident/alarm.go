@@ -19,7 +19,8 @@ func (a *analyzer) trackAlarms(e *Event) {
 		name = "NOSPACE"
 	}
 	i := slices.IndexFunc(*alarms, func(x Alarm) bool { return x.Name == name })
-	switch active := i >= 0; {
+	active := i >= 0
+	switch {
 	case e.Kind == lines.AlarmDisarmed:
 		if active {
 			*alarms = slices.Delete(*alarms, i, i+1)

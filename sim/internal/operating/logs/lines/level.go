@@ -84,7 +84,8 @@ var endsOrStartsLevel = [256]bool{'[': true, '\t': true, '|': true, ':': true, '
 // levelAt returns the level that is adjacent to the punctuation at text[i], if there is one.
 func levelAt(text []byte, i int) (level Level, begin int) {
 	before, after := text[:i], text[i+1:]
-	switch c := text[i]; {
+	c := text[i]
+	switch {
 	case c == '[' || c == '\t': // "[WARN]" in hclog, "\twarn\t" in zap's console format
 		word := firstLetters(after)
 		rest := bytes.TrimPrefix(after[len(word):], []byte(" ")) // old versions of Vault pad it

@@ -64,7 +64,8 @@ func (w *write) cost() int {
 
 // setUnsynced replaces the unsynced writes of a file. The new ones cost the given amount more.
 func (s *System) setUnsynced(file *Node, writes []write, cost int) {
-	switch wasClean := len(file.unsynced) == 0; {
+	wasClean := len(file.unsynced) == 0
+	switch {
 	case wasClean && len(writes) > 0:
 		s.dirty = append(s.dirty, file)
 	case !wasClean && len(writes) == 0:

@@ -137,7 +137,8 @@ func (l *Listener) Close() {
 // be reached under either name.
 func (s *Stack) listenerFor(a Address) (found *Listener) {
 	for _, l := range s.listeners {
-		switch own := l.Address; {
+		own := l.Address
+		switch {
 		case own == a:
 			return l
 		case own.Port != a.Port:

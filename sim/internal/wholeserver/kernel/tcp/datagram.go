@@ -54,7 +54,8 @@ func (d *DatagramSocket) Send(b []byte, to Address) Error {
 	s, to := d.stack, to.orLocalhost()
 	from, _ := s.udp.bind(d.Local, to) // cannot fail, because the socket has a port
 	g := &segment{kind: datagram, data: addresses(from, to) + string(b)}
-	switch machine, err := s.udp.route(to); {
+	machine, err := s.udp.route(to)
+	switch {
 	case err != 0: // no machine has the address
 	case machine == s.machine:
 		s.onDatagram(g)
