@@ -74,7 +74,8 @@ func (o *exploreOptions) startFromTranscript(transcript, name string) error {
 	if len(o.set) > 0 || o.event != 0 && o.part != "" {
 		return errors.New("with a transcript, you cannot use -set or combine -event with -part")
 	}
-	from, place := name, explore.Position{Label: strings.Trim(o.part, "()")}
+	from := name
+	place := explore.Position{Label: strings.Trim(o.part, "()")}
 	place.Commands = int(min(o.event, 1<<30))
 	if place.Commands > 0 {
 		from += fmt.Sprintf(", command %d", place.Commands)

@@ -16,7 +16,8 @@ func try(flag, path string, kind results.Kind) (code int, err error) {
 		return exitPass, nil
 	}
 	if err = kind.CheckWritable(path); err != nil {
-		code, err = exitOutput, fmt.Errorf("%s: %w", flag, err)
+		code = exitOutput
+		err = fmt.Errorf("%s: %w", flag, err)
 	}
 	if isRefusal(err) {
 		code = exitInvalid

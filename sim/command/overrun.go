@@ -23,7 +23,8 @@ func (sh *shell) watchBudget(budget time.Duration) (end func()) {
 	if budget == 0 || sh.silence == nil {
 		return func() {}
 	}
-	o, done := &overrun{sh: sh, budget: budget}, make(chan struct{})
+	o := &overrun{sh: sh, budget: budget}
+	done := make(chan struct{})
 	o.step, sh.overrun = func() string { return "" }, o
 	go func() {
 		for wait := budget + max(budget/10, time.Second); ; wait = time.Second {

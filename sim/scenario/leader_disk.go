@@ -13,7 +13,8 @@ import (
 // warnOfHiddenDisk warns if a scenario of a real system may slow the disk of its leader. A leader
 // of raftkv/raft commits without its own disk (thesis §10.2.1), so the run would show no effect.
 func warnOfHiddenDisk(r *toml.Reader, root *toml.Node, s *Scenario) {
-	c, timers := &s.Cluster, nodeAt(root, "raft.timers")
+	c := &s.Cluster
+	timers := nodeAt(root, "raft.timers")
 	effect := slowDiskEffect(root.Child("raft").StringAt("timers"))
 	n := nodeAt(root, "study.system")
 	if n == nil && effect != unknownDiskEffect && isChosen(r, root, timers) {

@@ -96,10 +96,12 @@ func oneOf[V comparable](
 	var texts []string
 	var values []any
 	for _, o := range options {
-		texts, values = append(texts, o.text()), append(values, o.literal)
+		texts = append(texts, o.text())
+		values = append(values, o.literal)
 	}
 	for _, word := range []string{randomWord, "any"}[:len(within)] {
-		texts, values = append(texts, toml.Quote(word)), append(values, word)
+		texts = append(texts, toml.Quote(word))
+		values = append(values, word)
 	}
 	k := toml.ValueKind[V]{}
 	k.Want, k.Example = text.JoinOr(texts), texts[0]

@@ -99,7 +99,8 @@ func partyNamed(r *toml.Reader, name string) (network.Party, bool) {
 
 // partyWords describes the valid server and client names for an error message.
 func partyWords(r *toml.Reader) []string {
-	words, clients := serverWords(r, nil), stateOf(r).scenario.Cluster.Clients
+	words := serverWords(r, nil)
+	clients := stateOf(r).scenario.Cluster.Clients
 	if clients == 0 {
 		return words
 	}

@@ -26,7 +26,8 @@ var waits = toml.ValueKind[[]world.Waits]{
 		ok = true
 		for _, c := range n.Children {
 			w, valid := waitsOf(r, c)
-			all, ok = append(all, w), ok && valid
+			all = append(all, w)
+			ok = ok && valid
 		}
 		slices.SortFunc(all, func(a, b world.Waits) int { return int(a.Server) - int(b.Server) })
 		return all, ok
@@ -57,7 +58,8 @@ func waitsOf(r *toml.Reader, n *toml.Node) (w world.Waits, ok bool) {
 	ok = true
 	for _, c := range n.Children {
 		wait, valid := timer.Read(r, c)
-		w.Spans, ok = append(w.Spans, wait), ok && valid
+		w.Spans = append(w.Spans, wait)
+		ok = ok && valid
 	}
 	return w, ok
 }

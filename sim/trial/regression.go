@@ -45,7 +45,8 @@ func (f failureDir) recheck(t *testing.T, s scenario.Resolved, path string, budg
 			path = f.save(t, similar, &r.Result)
 		}
 	}
-	r.Saved, r.OtherFailures = searched.Compare(s.Saved, &r.Result), searched.Others
+	r.Saved = searched.Compare(s.Saved, &r.Result)
+	r.OtherFailures = searched.Others
 	switch {
 	case !r.passed():
 		t.Error(r.report(path, s.Cluster.Server.Protocol, elsewhere(testCommand(t))))

@@ -11,7 +11,8 @@ func (s *sampler) missChange(start vtime.Duration) {
 	if s.Servers < 3 || !s.canInject("replace_node") {
 		return
 	}
-	trigger, setting := at(start), line("election_timeout", span(s.time(100), s.time(105)))
+	trigger := at(start)
+	setting := line("election_timeout", span(s.time(100), s.time(105)))
 	if s.odd == firstLeader {
 		trigger = when("became_leader", 2)
 		if !s.Leases && s.oneIn(2) {
@@ -24,7 +25,8 @@ func (s *sampler) missChange(start vtime.Duration) {
 	s.inject(at(start*3/4), "isolate", s.victim())
 
 	// Some founders stay and then lose their disks, so that every majority needs the odd server.
-	others, lost := s.consecutive(s.odd+1, s.Servers-1), (s.Servers-1)/2
+	others := s.consecutive(s.odd+1, s.Servers-1)
+	lost := (s.Servers - 1) / 2
 	s.add(table("fault", trigger, `do = "replace_node"`, line("nodes", list(others[lost:]...)),
 		"together = true", line("linger", s.time(50)), `as = "replaced"`))
 	s.inject(`after = "replaced"`, "lose_disk", line("nodes", list(others[:lost]...)))

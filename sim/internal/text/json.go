@@ -55,7 +55,8 @@ func AppendJSON(to []byte, s string) []byte {
 	start := 0
 	for i, c := range s {
 		if c == utf8.RuneError && !strings.HasPrefix(s[i:], string(utf8.RuneError)) {
-			to, start = fmt.Appendf(appendText(to, s[start:i]), `\udc%02x`, s[i]), i+1
+			to = fmt.Appendf(appendText(to, s[start:i]), `\udc%02x`, s[i])
+			start = i + 1
 		}
 	}
 	return appendText(to, s[start:])

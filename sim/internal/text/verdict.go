@@ -19,7 +19,8 @@ type Entries []Labeled
 // Add appends an entry for each line. Only the first has the label.
 func (e *Entries) Add(label string, lines ...string) {
 	for _, line := range lines {
-		*e, label = append(*e, Labeled{label, line}), ""
+		*e = append(*e, Labeled{label, line})
+		label = ""
 	}
 }
 

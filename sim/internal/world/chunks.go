@@ -30,7 +30,8 @@ func (l *links) noteChunk(m *raft.Message) {
 		c.current, c.offset = t, 0
 	}
 	if m.Offset > c.offset && !m.Done {
-		c.offset, c.times = m.Offset, append(c.times, l.recorder.Now())
+		c.offset = m.Offset
+		c.times = append(c.times, l.recorder.Now())
 	}
 }
 

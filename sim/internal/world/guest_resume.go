@@ -104,7 +104,8 @@ func (h *hosts) candidates(id raft.ServerID) []int {
 			c.number = h.cluster.servers[id].Machine().ConnectionOf(m)
 		}
 		if !slices.Contains(seen, c) {
-			seen, messages = append(seen, c), append(messages, i)
+			seen = append(seen, c)
+			messages = append(messages, i)
 		}
 	}
 	if isGrouped {

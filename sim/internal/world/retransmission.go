@@ -19,7 +19,8 @@ func (l *links) scheduleRetransmission(
 	}
 	kept, after := l.network.StoreLost(m, handle)
 	if after != 0 {
-		at, source := l.recorder.Now().Add(after), network.LinkSource(m.From, m.To)
+		at := l.recorder.Now().Add(after)
+		source := network.LinkSource(m.From, m.To)
 		key := vtime.MakeKey(at, vtime.ClassMessage, source, ordinal)
 		l.queue.Push(vtime.Event{Key: key, Handle: kept})
 	}

@@ -63,7 +63,8 @@ func (in *faultInjector) limitShutdown(i int, timeout vtime.Duration) {
 func (in *faultInjector) onExit(id raft.ServerID) {
 	for i := range in.shutdowns {
 		if s := &in.shutdowns[i]; s.running == raft.SetOf(id) {
-			s.isDue, in.due = true, append(in.due, s.fault)
+			s.isDue = true
+			in.due = append(in.due, s.fault)
 		}
 		in.shutdowns[i].running &^= raft.SetOf(id)
 	}

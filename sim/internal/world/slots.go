@@ -11,7 +11,8 @@ type slots[T any] struct {
 
 func (s *slots[T]) reset() {
 	const keptMax = 1 << 16
-	s.used, s.free = emptied(s.used, keptMax), emptied(s.free, keptMax)
+	s.used = emptied(s.used, keptMax)
+	s.free = emptied(s.free, keptMax)
 }
 
 // emptied returns s truncated to length 0 for reuse. If the capacity of s exceeds keptMax, which

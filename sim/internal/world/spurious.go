@@ -126,7 +126,8 @@ func (w *World) requestInvalidChange(bits uint64) {
 func (w *World) reportFalseUnreachable(s *server.Server, bits uint64) {
 	// Not cluster.identities, which is smaller in the saved scenario of a run with a nemesis.
 	started := raft.Servers(int(w.cluster.nextID) - 1)
-	peer, leader := pickServer(bits, started), w.cluster.leader()
+	peer := pickServer(bits, started)
+	leader := w.cluster.leader()
 	if bits&1 == 0 && leader != raft.None && leader != s.ID() {
 		peer = leader
 	}

@@ -32,7 +32,8 @@ func (w *World) checkStorm(m *raft.Message, number uint64) {
 	if w.bursts == nil {
 		w.bursts = map[[2]raft.ServerID]burst{}
 	}
-	link, applied := [2]raft.ServerID{m.From, m.To}, min(from.Applied(), to.Applied())
+	link := [2]raft.ServerID{m.From, m.To}
+	applied := min(from.Applied(), to.Applied())
 	b, known := w.bursts[link]
 	if !known || b.applied != applied || b.healed != w.phase.healed ||
 		to.State() != server.Running || w.Blocks(m.From, m.To) || w.Blocks(m.To, m.From) {

@@ -12,7 +12,8 @@ type offsetList[T any] struct {
 
 // reset makes t a list with the single item first at base. It reuses t's memory.
 func (t *offsetList[T]) reset(base raft.Index, first T) {
-	t.base, t.items = base, append(t.items[:0], first)
+	t.base = base
+	t.items = append(t.items[:0], first)
 }
 
 func (t *offsetList[T]) last() raft.Index { return t.base + raft.Index(len(t.items)) - 1 }

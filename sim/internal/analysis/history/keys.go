@@ -141,7 +141,8 @@ func splitList(value string) (elements []string) {
 			return nil
 		}
 		element, _ := strconv.Unquote(quoted)
-		elements, value = append(elements, element), value[len(quoted):]
+		elements = append(elements, element)
+		value = value[len(quoted):]
 	}
 	return elements
 }

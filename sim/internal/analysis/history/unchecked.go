@@ -138,7 +138,8 @@ func (h *History) countOf(name string) *Count {
 	if i < 0 && len(h.Counts) == namesMax {
 		i, h.Counts[namesMax-1].Function = namesMax-1, "others"
 	} else if i < 0 {
-		i, h.Counts = len(h.Counts), append(h.Counts, Count{Function: name})
+		i = len(h.Counts)
+		h.Counts = append(h.Counts, Count{Function: name})
 	}
 	return &h.Counts[i]
 }

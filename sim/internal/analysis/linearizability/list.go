@@ -114,7 +114,8 @@ func (l *list) check() (first *KeyVerdict) {
 			isAlike := func(w KeyVerdict) bool { return w.List.Error == v.List.Error }
 			first.Later = append(slices.DeleteFunc(first.Later, isAlike), *v)
 		case len(r.tokens) > len(longest.tokens):
-			l.longest, longest = append(l.longest, r), r
+			l.longest = append(l.longest, r)
+			longest = r
 		}
 	}
 	return first
@@ -164,7 +165,8 @@ func (l *list) checkReads(r, longest listRequest) *KeyVerdict {
 
 // checkAppends checks that r has the acknowledged appends in the order of real time.
 func (l *list) checkAppends(r listRequest) *KeyVerdict {
-	isSeen, done := make(map[string]bool, len(r.tokens)), l.done
+	isSeen := make(map[string]bool, len(r.tokens))
+	done := l.done
 	// firstAbsent returns an append that returned before a time, and whose token is not yet seen.
 	firstAbsent := func(before uint64) *listRequest {
 		for ; len(done) > 0 && done[0].Returned < before; done = done[1:] {

@@ -39,7 +39,8 @@ func (m *Meter) SetRegions(ofClient []string) {
 		r.ofClient = append(r.ofClient, slices.Index(r.names, name))
 	}
 	if len(r.names) > 1 {
-		r.latencies, r.sent = make([][]vtime.Duration, len(r.names)), make([]int, len(r.names))
+		r.latencies = make([][]vtime.Duration, len(r.names))
+		r.sent = make([]int, len(r.names))
 	}
 }
 

@@ -123,7 +123,8 @@ func (a *staleMeter) onApplied(r *record.Record) {
 }
 
 func (a *staleMeter) onReturned(r *record.Record) {
-	req, c := request{r.Client, r.Operation}, a.commands[r.Digest]
+	req := request{r.Client, r.Operation}
+	c := a.commands[r.Digest]
 	if isFromStore(r) && a.firstMissed(c.key, r.Index) <= a.knownAtStart[req] {
 		a.regressions++
 	}

@@ -74,7 +74,10 @@ func (l *Log) lastConfigIndex() raft.Index {
 }
 
 func (l *Log) clear() {
-	l.Base, l.Last, l.runs, l.configurations = 0, 0, l.runs[:0], l.configurations[:0]
+	l.Base = 0
+	l.Last = 0
+	l.runs = l.runs[:0]
+	l.configurations = l.configurations[:0]
 }
 
 // append adds the entry that r describes. After a restart, this may be an entry that the snapshot
@@ -111,7 +114,8 @@ func (l *Log) truncate(last raft.Index) {
 }
 
 func (l *Log) dropEntries(after raft.Index) {
-	l.Base, l.Last = min(l.Base, after), min(l.Last, after)
+	l.Base = min(l.Base, after)
+	l.Last = min(l.Last, after)
 	for len(l.runs) > 0 && l.runs[len(l.runs)-1].from > after {
 		l.runs = l.runs[:len(l.runs)-1]
 	}

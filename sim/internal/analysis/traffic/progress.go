@@ -158,7 +158,8 @@ func (p *Progress) link(s *step) *Link {
 
 // findSilentLinks omits the links between followers, which are normally silent.
 func (p *Progress) findSilentLinks() {
-	center, limit := cmp.Or(p.Leader, p.Subject), min(p.To.Sub(p.From)/2, longSilence)
+	center := cmp.Or(p.Leader, p.Subject)
+	limit := min(p.To.Sub(p.From)/2, longSilence)
 	for _, id := range p.log.expected() {
 		for _, k := range []Link{{From: center, To: id}, {From: id, To: center}} {
 			if id != center && p.To.Sub(p.log.servers[k.From].lastSent[k.To]) > limit {

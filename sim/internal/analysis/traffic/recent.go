@@ -104,7 +104,8 @@ func (s *Series) add(next *step, position int) {
 	if s.Count == 0 || position < s.position {
 		s.First, s.SentAt, s.position = next.At, next.sentAt, position
 	}
-	s.Count, s.Last = s.Count+1, max(s.Last, next.At)
+	s.Count++
+	s.Last = max(s.Last, next.At)
 }
 
 // describe returns the name and the fields of a message, as far as they are known.

@@ -124,7 +124,8 @@ func confinedTarget(link *server.File, links map[string]string) string {
 	const hopsMax = 40 // as on Linux
 	at, names := link.Path, []string(nil)
 	follow := func(target string) {
-		at, names = path.Dir(at), append(strings.Split(target, "/"), names...)
+		at = path.Dir(at)
+		names = append(strings.Split(target, "/"), names...)
 		if path.IsAbs(target) {
 			at = "/"
 		}
@@ -132,7 +133,8 @@ func confinedTarget(link *server.File, links map[string]string) string {
 	follow(link.Target)
 	// After a link, ".." leads to the parent of its target.
 	for hops := 0; slices.Contains(names, ".."); {
-		at, names = path.Join(at, names[0]), names[1:]
+		at = path.Join(at, names[0])
+		names = names[1:]
 		if target, ok := links[at]; ok && hops < hopsMax {
 			hops++
 			follow(target)

@@ -44,7 +44,8 @@ func (s *search) history(last *searchNode) (events []event, violation *Violation
 		for _, sent := range t.sent {
 			e.sent = append(e.sent, s.messages[sent])
 		}
-		events, violation = append(events, e), t.violation
+		events = append(events, e)
+		violation = t.violation
 		next := s.renamings[0]
 		for at, to := range s.renamings[r.Names] {
 			next[to] = s.renamings[perm][at]

@@ -120,7 +120,8 @@ func (g *Generator) excludes(f fault.Fault) bool {
 	if f.Do == record.ForceCluster || c.Nemesis == nil {
 		return f.Do == record.ForceCluster && g.Linearizable
 	}
-	p, sets := c.Nemesis, func(key string) bool { return g.template.Says("nemesis", key) }
+	p := c.Nemesis
+	sets := func(key string) bool { return g.template.Says("nemesis", key) }
 	hasPatterns := slices.Max(p.Kinds[fault.Bridge:]) > 0 // these combine many verbs
 	isListed := p.Kinds[f.Do] > 0 || f.Do == record.Isolate && p.Kinds[record.Cut] > 0 ||
 		f.Do == record.Stall

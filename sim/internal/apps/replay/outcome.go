@@ -75,7 +75,10 @@ func (o *Outcome) add(a attempt) (isFound bool) {
 		found = o.addOther(*a.other)
 	}
 	if found > o.best {
-		o.best, o.Failing, o.Hung, o.isOriginal = found, a.failing, a.hung, a.isOriginal
+		o.best = found
+		o.Failing = a.failing
+		o.Hung = a.hung
+		o.isOriginal = a.isOriginal
 		o.Controls = a.controls
 	}
 	return found == savedFailure
@@ -87,7 +90,8 @@ func (o *Outcome) addOther(f lab.OtherFailure) relevance {
 		return g.Identity == f.Identity
 	})
 	if i < 0 {
-		i, o.Others = len(o.Others), append(o.Others, f)
+		i = len(o.Others)
+		o.Others = append(o.Others, f)
 	}
 	o.Others[i].Runs++
 	o.Others[i].Seed = cmp.Or(o.Others[i].Seed, f.Seed)

@@ -88,7 +88,10 @@ func (h *shrinker) observe() *history {
 
 // asInjected returns f with the start time and the servers of the record began.
 func asInjected(f fault.Fault, began *record.Record) fault.Fault {
-	f.At, f.When, f.After, f.Name = began.At, coverage.Condition{}, "", ""
+	f.At = began.At
+	f.When = coverage.Condition{}
+	f.After = ""
+	f.Name = ""
 	if f.Node.Kind != 0 && began.Servers != 0 {
 		f.Node = fault.Target{Kind: fault.Named, Servers: began.Servers}
 	}

@@ -24,7 +24,8 @@ const (
 
 // shrinkGenerated implements [Shrink] for a run of o.Generator.
 func shrinkGenerated(s *scenario.Scenario, seed uint64, o Options) (best Case, fails bool) {
-	all, scale := newShrinker(s, o), max(1, o.Events/DefaultEvents)
+	all := newShrinker(s, o)
+	scale := max(1, o.Events/DefaultEvents)
 	shrink := func(s *scenario.Scenario, seed, events uint64) (Case, bool) {
 		h := newShrinker(s, o)
 		h.options.Events = min(events*scale, o.Events-all.spent)

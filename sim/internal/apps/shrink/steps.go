@@ -60,7 +60,8 @@ func (l *stepLog) observe(r *record.Record) {
 		if r.Kind == record.Delivered {
 			context.term = cmp.Compare(r.Term, s.term)
 		}
-		l.steps, s.event = append(l.steps, step{id, r.Event, r.At, l.isAhead(id), context}), r.Event
+		l.steps = append(l.steps, step{id, r.Event, r.At, l.isAhead(id), context})
+		s.event = r.Event
 	}
 	switch r.Kind {
 	case record.Started, record.Restarted, record.BecameFollower:

@@ -29,7 +29,8 @@ func splitFunctions(source string) (f splitFile) {
 		}
 		if body, ok := bodyOf(items[start:i], source); ok {
 			f.rest += source[end:body.begin]
-			f.bodies, end = append(f.bodies, body), body.begin+len(body.text)
+			f.bodies = append(f.bodies, body)
+			end = body.begin + len(body.text)
 		}
 		start = i + 1
 	}

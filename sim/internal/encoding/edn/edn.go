@@ -135,7 +135,8 @@ func canonicalNumber(word string) string {
 	if parts == nil {
 		return word
 	}
-	sign, fraction := strings.TrimPrefix(parts[1], "+"), parts[3]
+	sign := strings.TrimPrefix(parts[1], "+")
+	fraction := parts[3]
 	digits := strings.TrimLeft(parts[2]+fraction, "0")
 	significant := strings.TrimRight(digits, "0")
 	if significant == "" {

@@ -31,7 +31,8 @@ func (p *Profile) Add(s Set) {
 	}
 	for i, b := range blocks.([]Block) {
 		if _, ok := p.runs[b]; !ok {
-			p.blocks, p.runs[b] = append(p.blocks, b), 0
+			p.blocks = append(p.blocks, b)
+			p.runs[b] = 0
 		}
 		if s.has(i) {
 			p.runs[b]++

@@ -257,7 +257,10 @@ func (n *Node) put(at Position, s pathStep, c *Node) bool {
 		return true
 	}
 	if n.Shape != Table {
-		n.Shape, n.Children, n.byKey, n.Text = Table, nil, nil, ""
+		n.Shape = Table
+		n.Children = nil
+		n.byKey = nil
+		n.Text = ""
 		n.At, n.ValueAt = at, at
 	}
 	if old := n.Child(s.Key); old != nil {

@@ -67,7 +67,8 @@ func (r *Reader) extend(data string, size int) string {
 	}
 	if had := len(r.extended[data]); had < size {
 		var b strings.Builder
-		length, block := max(size, 2*had), strings.Repeat(data[len(data)-1:], min(size, 4096))
+		length := max(size, 2*had)
+		block := strings.Repeat(data[len(data)-1:], min(size, 4096))
 		b.Grow(length)
 		b.WriteString(data)
 		for b.Len() < length {

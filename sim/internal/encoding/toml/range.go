@@ -35,7 +35,10 @@ func (n *Node) expandRange(text string) {
 		if c == nil || c.Shape != Scalar {
 			c = &Node{Shape: Scalar, Value: end.value, Text: Quote(end.value)}
 		}
-		c.At, c.ValueAt, c.Key, c.startsLine = n.At, n.ValueAt, end.key, false
+		c.At = n.At
+		c.ValueAt = n.ValueAt
+		c.Key = end.key
+		c.startsLine = false
 		n.addChild(c)
 	}
 }

@@ -40,7 +40,8 @@ func (v *jsonString) parse(from []byte) (problem string) {
 	for _, m := range escape.FindAllSubmatchIndex(contents, -1) {
 		if m[2] >= 0 {
 			b, _ := strconv.ParseUint(string(contents[m[2]:m[3]]), 16, 8)
-			s, start = append(appendDecoded(s, contents[start:m[0]]), byte(b)), m[1]
+			s = append(appendDecoded(s, contents[start:m[0]]), byte(b))
+			start = m[1]
 		}
 	}
 	*v = jsonString(appendDecoded(s, contents[start:]))

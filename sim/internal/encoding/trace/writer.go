@@ -33,7 +33,10 @@ func NewWriter(w io.Writer, h Header) *Writer {
 // OmitRange replaces the records in the range [from, to] with one gap line. Records are numbered
 // from 1. OmitRange is used to shorten very long traces, and must be called before the first
 // record.
-func (t *Writer) OmitRange(from, to uint64) { t.leaveFrom, t.leaveTo = max(from, 1), to }
+func (t *Writer) OmitRange(from, to uint64) {
+	t.leaveFrom = max(from, 1)
+	t.leaveTo = to
+}
 
 // Observe writes the next record of the run. It is a [record.Sink].
 func (t *Writer) Observe(r *record.Record) {

@@ -62,7 +62,8 @@ func linksTo(path, other string) bool {
 	if !contains(own, theirs) && !contains(theirs, own) {
 		return false
 	}
-	from, to := branch(path, other), branch(other, path)
+	from := branch(path, other)
+	to := branch(other, path)
 	escapes := !contains(realPath(from), own) || isLink(from) && !isLink(to)
 	return escapes && contains(realPath(to), own)
 }

@@ -26,11 +26,13 @@ func (d *harness) exercise(id, name, rule, question string, isRight func() bool)
 		d.bug = d.blamed
 	case !right:
 		if d.prelude != nil {
-			id, name = idOf(id, d.prelude.id), name+", "+d.prelude.when
+			id = idOf(id, d.prelude.id)
+			name += ", " + d.prelude.when
 			question = d.prelude.question
 		}
 		if panicked {
-			id, name = idOf(id, "panic"), "the server panics, possibly because "+name
+			id = idOf(id, "panic")
+			name = "the server panics, possibly because " + name
 		}
 		if panicked && d.step == 1 { // step 1 does not involve log indexes
 			id, name = "panic", "the server panics"

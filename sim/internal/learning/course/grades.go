@@ -22,7 +22,8 @@ func NotGraded(path string, asked int, err error) Verdict {
 
 // ForLab returns the result of [NotGraded] or [FindLink] as the verdict for a solution of the lab.
 func (v Verdict) ForLab() Verdict {
-	v.Lab, v.UpTo = new(LabInfo), min(v.UpTo, len(LabParts))
+	v.Lab = new(LabInfo)
+	v.UpTo = min(v.UpTo, len(LabParts))
 	return v
 }
 
@@ -31,7 +32,8 @@ func (v *Verdict) IsGraded() bool { return v.Failure == nil || v.Failure.ID != n
 
 // Table formats the verdicts as a table with one row per submission.
 func Table(verdicts []Verdict) string {
-	rows, passed := [][]string{{"", "steps", "exercises", "first failure"}}, 0
+	rows := [][]string{{"", "steps", "exercises", "first failure"}}
+	passed := 0
 	for _, v := range verdicts {
 		failure := ""
 		if v.Failure != nil {

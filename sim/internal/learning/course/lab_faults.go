@@ -59,7 +59,8 @@ func (g *labGrader) reduceFaults(run labRun, first *lab.Result) (labRun, *FaultM
 	model := &FaultModel{LabRuns: labRuns}
 	var names []string
 	for _, e := range run.extras {
-		model.Extras, names = append(model.Extras, e.id), append(names, e.name)
+		model.Extras = append(model.Extras, e.id)
+		names = append(names, e.name)
 	}
 	model.Text = fmt.Sprintf("This run injects faults that Raft must tolerate but the lab's tests "+
 		"do not inject: %s. The bug did not recur in %s without them.",

@@ -21,7 +21,8 @@ func selectedGo(ctx context.Context, dir string) (selected string, unavailable e
 	if !ok || gobuild.CheckInstalled() != nil {
 		return "", nil // the build reports the error
 	}
-	file, env := readModFile(ctx, raft, "mod"), []string{"GOFLAGS=" + gobuild.Flags}
+	file := readModFile(ctx, raft, "mod")
+	env := []string{"GOFLAGS=" + gobuild.Flags}
 	// The go command rejects a workspace that omits the module, or that is older than the module.
 	work := readModFile(ctx, raft, "work")
 	if work.uses(file.path) && version.Compare("go"+work.Go, "go"+file.Go) >= 0 {

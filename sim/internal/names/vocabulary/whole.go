@@ -47,7 +47,8 @@ func Tokens(value string) (tokens []string) {
 		if value[0] != 'c' || !isNumber(client) || !isNumber(number) {
 			return nil
 		}
-		tokens, value = append(tokens, value[:end]), value[end:]
+		tokens = append(tokens, value[:end])
+		value = value[end:]
 	}
 	return tokens
 }
@@ -79,7 +80,8 @@ var longValueEnd = regexp.MustCompile(`^\((\d+) bytes, [0-9a-f]{16}\)$`)
 
 // ValueSize returns the size in bytes of a value in a record.
 func ValueSize(value string) int {
-	size, end := len(value), value[max(0, strings.LastIndex(value, "(")):]
+	size := len(value)
+	end := value[max(0, strings.LastIndex(value, "(")):]
 	if m := longValueEnd.FindStringSubmatch(end); m != nil {
 		size, _ = strconv.Atoi(m[1])
 	}

@@ -57,7 +57,8 @@ func (r *Rehearsal) Run(seeds campaign.Seeds, o campaign.Options) error {
 		}
 		if err == nil {
 			more, moreErr := r.runSeed(len(outcomes), len(r.trials), o)
-			outcomes, err = append(outcomes, more...), moreErr
+			outcomes = append(outcomes, more...)
+			err = moreErr
 		}
 		if err != nil {
 			return err

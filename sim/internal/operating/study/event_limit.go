@@ -32,7 +32,8 @@ func (m *Metric) onlyWorsens() bool {
 func (r *Report) eventsNeeded() (limit uint64, cells []int) {
 	for i := range r.Rows {
 		if r.needsEvents(i) {
-			limit, cells = max(limit, r.Rows[i].eventsNeeded), append(cells, i)
+			limit = max(limit, r.Rows[i].eventsNeeded)
+			cells = append(cells, i)
 		}
 	}
 	return limit, cells

@@ -25,7 +25,8 @@ func (r *Report) idleWarnings() []string {
 // isIdle reports whether some runs differ only in their value on an axis, and all such runs have
 // the same status and metrics.
 func (r *Report) isIdle(axis int) bool {
-	step, isCompared := stride(r.Axes, axis), false
+	step := stride(r.Axes, axis)
+	isCompared := false
 	for _, runs := range r.runs {
 		for cell := range runs {
 			if runs[cell].Status == "" { // the cell is invalid, or was rejected earlier

@@ -172,7 +172,8 @@ func (m *arrow) draw(
 	if to < from {
 		down = -1
 	}
-	x, x2 := s.at(int64(m.from)), s.at(int64(min(m.to, until)))
+	x := s.at(int64(m.from))
+	x2 := s.at(int64(min(m.to, until)))
 	if m.isLost || m.to > until {
 		to = from + (to-from)*2/5 // end between two servers' lines
 	} else {

@@ -172,7 +172,8 @@ func formatDuration(d vtime.Duration) string { return vocabulary.Duration(d) }
 // logAxis returns a logarithmic scale that covers shortest through longest, and ticks at round
 // durations.
 func logAxis(shortest, longest vtime.Duration, from, to coord) (scale, []tick) {
-	low, high := int64(max(shortest, 1)), int64(max(longest, 1))
+	low := int64(max(shortest, 1))
+	high := int64(max(longest, 1))
 	high = roundUp(high + 1)
 	down := int64(1)
 	for next := down; next <= low; next = roundUp(next + 1) {

@@ -35,7 +35,8 @@ func (p *plot) bar(name string, setting *Setting, s scale, top coord) {
 	p.text(class+" c-end", pictureWidth, top+210, value)
 	p.rectangle("cf-answered", 0, bottom-130, max(s.at(setting.Mean), 10), bottom, opacity)
 	if setting.High > setting.Low {
-		low, high := s.at(max(setting.Low, 0)), s.at(setting.High)
+		low := s.at(max(setting.Low, 0))
+		high := s.at(setting.High)
 		whisker := hLine(bottom-65, low, high) + vLine(low, bottom-95, bottom-35) +
 			vLine(high, bottom-95, bottom-35)
 		p.path("cs-paper c-dots", whisker)

@@ -191,7 +191,8 @@ func fit(text string, width, charWidth coord) string {
 // fittedText draws text truncated to width. If the wide and narrow layouts need different
 // truncations, it draws one for each.
 func (d *drawing) fittedText(class string, x, y, width coord, text string) {
-	wide, narrow := fit(text, width, layouts[0].charWidth), fit(text, width, layouts[1].charWidth)
+	wide := fit(text, width, layouts[0].charWidth)
+	narrow := fit(text, width, layouts[1].charWidth)
 	if wide == narrow {
 		d.text(class, x, y, wide)
 		return

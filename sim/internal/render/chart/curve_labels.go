@@ -34,7 +34,8 @@ func (c *Curves) labelPoints(d *drawing, x, y scale, class string, charWidth coo
 			if !ok || written[centered] == label {
 				continue
 			}
-			taken, written[centered] = append(taken, at), label
+			taken = append(taken, at)
+			written[centered] = label
 			baseline := at.y + fontSize(charWidth)*7/20
 			d.text("cf-"+color+" cs-paper c-halo c-mid "+class, at.x, baseline, label)
 		}
@@ -57,7 +58,8 @@ func (c *Curves) covered(x, y scale) (points, lines []region) {
 			for k := range steps {
 				lines = append(lines, region{from.x + dx*k/steps, from.y + dy*k/steps, 10, 10})
 			}
-			points, from = append(points, to), to
+			points = append(points, to)
+			from = to
 		}
 	}
 	return points, lines

@@ -64,7 +64,8 @@ func (c *Curves) draw(d *drawing) {
 	for _, curve := range c.Curves {
 		for _, p := range curve.Points {
 			most = max(most, p.Throughput)
-			shortest, longest = min(shortest, p.Latency), max(longest, p.Latency)
+			shortest = min(shortest, p.Latency)
+			longest = max(longest, p.Latency)
 			if p.IsFlawed {
 				legend = append(legend[:1], legendItem{"ink", "○", "omits requests, or rejected"})
 			}

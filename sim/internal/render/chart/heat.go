@@ -88,7 +88,8 @@ func (p *plot) cell(setting *Setting, left, top, right, bottom coord) {
 			if high == 0 {
 				low = s.Mean
 			}
-			low, high = min(low, s.Mean), max(high, s.Mean)
+			low = min(low, s.Mean)
+			high = max(high, s.Mean)
 		}
 	}
 	opacity := faintest

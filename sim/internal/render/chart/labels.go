@@ -52,7 +52,8 @@ func (l *labels) lines(charWidth coord) [][]string {
 	var one, two [][]string
 	for _, name := range l.names {
 		from, to, _ := strings.Cut(name, "..")
-		one, two = append(one, []string{name}), append(two, []string{from + "..", to})
+		one = append(one, []string{name})
+		two = append(two, []string{from + "..", to})
 		whole = whole && maxTextWidth(name, charWidth) <= l.width
 		halves = halves && to != "" &&
 			max(maxTextWidth(from+"..", charWidth), maxTextWidth(to, charWidth)) <= l.width

@@ -50,7 +50,8 @@ func (p *plot) drawMeans(names *labels, s scale) {
 		means.to(x, s.at(setting.Mean))
 		dots.WriteString(moveTo(x, s.at(setting.Mean)) + "h0")
 		if setting.High > setting.Low {
-			low, high := s.at(max(setting.Low, 0)), s.at(setting.High)
+			low := s.at(max(setting.Low, 0))
+			high := s.at(setting.High)
 			intervals.WriteString(vLine(x, low, high) + hLine(low, x-end, x+end) +
 				hLine(high, x-end, x+end))
 		}

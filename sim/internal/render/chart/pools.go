@@ -67,7 +67,8 @@ func (t *timeline) heightWithPools() coord {
 func (t *timeline) drawPools(d *drawing) {
 	const thickness, leastLabelWidth coord = 40, 2000
 	for i := range t.pools {
-		b, top := t.bars(t.pools[i:i+1], false)[0], pictureHeight+coord(i)*poolRowHeight
+		b := t.bars(t.pools[i:i+1], false)[0]
+		top := pictureHeight + coord(i)*poolRowHeight
 		tooltip := b.tooltip(func(s span) string { return s.text })
 		d.path("cs-quiet", vLine(b.from, frameTop, frameBottom))
 		d.box("cf-quiet", b.from, top, b.to, top+thickness, tooltip)

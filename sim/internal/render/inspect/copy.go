@@ -18,7 +18,8 @@ type Copy struct {
 
 // CopyOf returns a copy of the state of a server that runs the given protocol.
 func CopyOf(w *world.World, id raft.ServerID, protocol string) Copy {
-	s, v := w.Server(id), serverOf(w, id, nil, vocabulary.Of(protocol))
+	s := w.Server(id)
+	v := serverOf(w, id, nil, vocabulary.Of(protocol))
 	c := Copy{
 		State: v.State, Role: v.Role,
 		Term: v.Term, Commit: v.Commit, Applied: v.Applied, LastIndex: v.Last.Index,

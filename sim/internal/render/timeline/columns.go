@@ -137,7 +137,8 @@ func (p *columnWriter) wrap(what string, styles []styledRange) {
 // putPart appends what[from:to] with the styles that overlap it.
 func (p *columnWriter) putPart(what string, from, to int, styles []styledRange) {
 	for _, part := range styles {
-		begin, end := max(part.from, from), min(part.to, to)
+		begin := max(part.from, from)
+		end := min(part.to, to)
 		if begin >= end {
 			continue
 		}

@@ -99,7 +99,8 @@ const nameMax = 128
 // and the following records of each run. The arguments first and second name the runs. The width is
 // the maximum line width, as in [Options].
 func (d *Difference) Write(w io.Writer, first, second string, width int) error {
-	first, second = text.TruncateASCII(first, nameMax), text.TruncateASCII(second, nameMax)
+	first = text.TruncateASCII(first, nameMax)
+	second = text.TruncateASCII(second, nameMax)
 	var p columnWriter
 	o := Options{Width: width}
 	p.begin(w, o.width(), false, 0)
@@ -191,7 +192,8 @@ func differenceOf(field, one, other string) FieldDifference {
 	d := FieldDifference{Name: field, First: one, Second: other}
 	if quotedMax(field) > 0 {
 		begin := max(0, sharedPrefix(one, other)-quoteMax/3)
-		d.First, d.Second = excerpt(one, begin), excerpt(other, begin)
+		d.First = excerpt(one, begin)
+		d.Second = excerpt(other, begin)
 	}
 	zero := pick(field == "success", "false", "none")
 	if one == "" {

@@ -34,7 +34,8 @@ func (s *indexRange) add(index raft.Index) {
 		*s = indexRange{index, index}
 		return
 	}
-	s.from, s.to = min(s.from, index), max(s.to, index)
+	s.from = min(s.from, index)
+	s.to = max(s.to, index)
 }
 
 // Ends returns the first and last index. It implements [vocabulary.Entries].

@@ -45,7 +45,9 @@ func (s *Printer) noteSent(r *record.Record) {
 	name := vocabulary.MessageName(r.Key)
 	if i := slices.IndexFunc(m.pending, func(n newMessage) bool { return n.name == name }); i >= 0 {
 		n := &m.pending[i]
-		n.to, n.least, n.most = n.to.With(r.Peer), min(n.least, r.Count), max(n.most, r.Count)
+		n.to = n.to.With(r.Peer)
+		n.least = min(n.least, r.Count)
+		n.most = max(n.most, r.Count)
 	} else if !slices.Contains(*seen, kind) && len(*seen) < kindsMax {
 		*seen = append(*seen, kind)
 		m.pending = append(m.pending, newMessage{name, raft.SetOf(r.Peer), r.Count, r.Count})

@@ -25,7 +25,8 @@ func (s *Printer) writeRecord(r *record.Record) {
 
 // putTimeAndEvent appends the time and event columns of a record.
 func putTimeAndEvent(p *columnWriter, at vtime.Time, event uint64) {
-	when, number := p.origin.Moment(at), "#"+strconv.FormatUint(event, 10)
+	when := p.origin.Moment(at)
+	number := "#" + strconv.FormatUint(event, 10)
 	p.pad(whenWidth - len(when))
 	p.put(styleDim, when)
 	p.pad(eventWidth - len(number))

@@ -33,7 +33,8 @@ type Case struct {
 func (c *Case) CompareFailover(t *testing.T) {
 	t.Helper()
 	const crash = `do = "crash"`
-	model, library := c.failovers(t, modelRuns, crash), c.failovers(t, c.Runs, crash, c.Library...)
+	model := c.failovers(t, modelRuns, crash)
+	library := c.failovers(t, c.Runs, crash, c.Library...)
 	if len(model) < modelRuns || len(library) < c.Runs {
 		t.Fatalf("%d of %d runs on raft/ and %d of %d on the library elected a new leader",
 			len(model), modelRuns, len(library), c.Runs)

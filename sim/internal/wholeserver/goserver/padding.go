@@ -91,7 +91,8 @@ func replacePaddingInText(body string, replace func(token, padding string) strin
 			return out.String() + body
 		}
 		end := len(body) - len(strings.TrimLeft(body[start:], paddingLetters))
-		token, padding := tokenAtEnd.FindString(body[max(0, start-tokenMax):start]), body[start:end]
+		token := tokenAtEnd.FindString(body[max(0, start-tokenMax):start])
+		padding := body[start:end]
 		if token != "" {
 			padding = replace(token, padding)
 		}

@@ -122,7 +122,8 @@ func (r *request) checkTarget() error {
 func (d *description) fields(r *request, b bindings) []string {
 	target, body := r.target, r.body
 	if b.expected != "" {
-		target, body = withExpected(target, b.expected), withExpected(body, b.expected)
+		target = withExpected(target, b.expected)
+		body = withExpected(body, b.expected)
 	}
 	target, body = b.expand(target), b.expand(body)
 	switch r.method {

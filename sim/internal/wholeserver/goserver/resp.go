@@ -29,7 +29,8 @@ func withArgumentLists(k toml.ValueKind[request]) toml.ValueKind[request] {
 				"arguments of a command")
 		}
 		joined := *n
-		joined.Shape, joined.Value = n.Children[0].Shape, strings.Join(words, " ")
+		joined.Shape = n.Children[0].Shape
+		joined.Value = strings.Join(words, " ")
 		template, ok := read(r, &joined)
 		template.arguments = words[2:]
 		return template, ok

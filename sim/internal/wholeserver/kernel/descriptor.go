@@ -43,7 +43,8 @@ func (p *Process) open(d descriptor, result uint64) errno {
 		p.release(d)
 		return errTooMany
 	default:
-		number, p.descriptors = len(p.descriptors), append(p.descriptors, d)
+		number = len(p.descriptors)
+		p.descriptors = append(p.descriptors, d)
 	}
 	p.put32(result, uint32(number))
 	return 0

@@ -117,7 +117,9 @@ func (p *Process) changed(call string, n *files.Node, size int, err files.Error)
 
 // readDir implements fd_readdir. A cookie is a position in the listing.
 func (dir *file) readDir(a []uint64) errno {
-	buffer, cookie, result := dir.process.bytes(a[0], a[1]), a[2], a[3]
+	buffer := dir.process.bytes(a[0], a[1])
+	cookie := a[2]
+	result := a[3]
 	if !dir.node.IsDir() {
 		return errno(files.ErrNotDir)
 	}

@@ -28,7 +28,10 @@ const mappingMax = 64 << 20
 
 // mmap maps a file to memory that holds only zeros.
 func (f *file) mmap(a []uint64) errno {
-	at, size, offset, stores := a[0], a[1], int64(a[2]), a[3]
+	at := a[0]
+	size := a[1]
+	offset := int64(a[2])
+	stores := a[3]
 	m := mapping{node: f.node, at: at, size: size, offset: offset, writable: stores == sharedStores}
 	switch {
 	case offset < 0 || offset%files.PageSize != 0:
@@ -75,7 +78,8 @@ func (p *Process) load(m *mapping, from, to int64) {
 		p.exceed(fmt.Sprintf("the mapped file %s has more than %d MB of data",
 			m.node.Path, mappingMax>>20))
 	}
-	from, to = max(from, m.offset), min(to, m.offset+int64(m.size))
+	from = max(from, m.offset)
+	to = min(to, m.offset+int64(m.size))
 	if m.loaded != nil {
 		p.loadPrivate(m, from, to)
 	} else if from < to {

@@ -119,7 +119,9 @@ func (p *Process) stampWaits() {
 
 // onGoroutine begins the report of a goroutine.
 func (p *Process) onGoroutine(a []uint64) errno {
-	state, since, id := p.text(a[0], a[1]), int64(a[2]), a[3]
+	state := p.text(a[0], a[1])
+	since := int64(a[2])
+	id := a[3]
 	g := Goroutine{ID: id, State: state}
 	if since != 0 {
 		g.Waited = max(0, p.clock(1)-since)
@@ -130,15 +132,21 @@ func (p *Process) onGoroutine(a []uint64) errno {
 
 // onHolder adds the holder of the mutex that the last goroutine waits for.
 func (p *Process) onHolder(a []uint64) errno {
-	function, file, line, id := p.text(a[0], a[1]), p.text(a[2], a[3]), int(a[4]), a[5]
+	function := p.text(a[0], a[1])
+	file := p.text(a[2], a[3])
+	line := int(a[4])
+	id := a[5]
 	g := &p.stacks.goroutines[len(p.stacks.goroutines)-1]
-	g.Holder, g.LockedAt = id, Frame{function, file, line}
+	g.Holder = id
+	g.LockedAt = Frame{function, file, line}
 	return 0
 }
 
 // onFrame adds a frame to the last goroutine.
 func (p *Process) onFrame(a []uint64) errno {
-	function, file, line := p.text(a[0], a[1]), p.text(a[2], a[3]), int(a[4])
+	function := p.text(a[0], a[1])
+	file := p.text(a[2], a[3])
+	line := int(a[4])
 	if g := &p.stacks.goroutines[len(p.stacks.goroutines)-1]; len(g.Frames) < framesMax {
 		g.Frames = append(g.Frames, Frame{function, file, line})
 	}

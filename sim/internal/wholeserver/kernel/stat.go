@@ -72,7 +72,9 @@ func (p *Process) statDescriptor(a []uint64) errno {
 
 func (dir *file) statPath(a []uint64) errno {
 	p := dir.process
-	last, path, result := linkPolicy(a[0]), p.text(a[1], a[2]), a[3]
+	last := linkPolicy(a[0])
+	path := p.text(a[1], a[2])
+	result := a[3]
 	n, err := dir.node.Lookup(path, last)
 	if d := p.device(path); d != nil && dir.node == p.Files.Root {
 		n, err = nodeOf(d), 0
@@ -84,7 +86,8 @@ func (dir *file) statPath(a []uint64) errno {
 }
 
 func (dir *file) setTimes(a []uint64) errno {
-	last, path := linkPolicy(a[0]), dir.process.text(a[1], a[2])
+	last := linkPolicy(a[0])
+	path := dir.process.text(a[1], a[2])
 	accessed, modified, which := int64(a[3]), int64(a[4]), a[5]
 	const setAccessed, setModified = 1, 4
 	n, err := dir.node.Lookup(path, last)
@@ -101,7 +104,8 @@ func (dir *file) setTimes(a []uint64) errno {
 }
 
 func (dir *file) chmodPath(a []uint64) errno {
-	path, mode := dir.process.text(a[0], a[1]), permissions(a[2])
+	path := dir.process.text(a[0], a[1])
+	mode := permissions(a[2])
 	n, err := dir.node.Lookup(path, files.Follow)
 	if err == 0 {
 		n.Mode = n.Mode.Type() | mode

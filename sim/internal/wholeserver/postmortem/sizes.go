@@ -20,7 +20,8 @@ func (l *Log) addUnacceptedSizes(all *caveats) {
 	for _, r := range l.requests {
 		size := vocabulary.ValueSize(r.Value)
 		if r.received && size > max(vocabulary.OrdinarySizeMax, 2*accepted) {
-			attempts, largest = attempts+1, max(largest, size)
+			attempts++
+			largest = max(largest, size)
 		}
 	}
 	if attempts >= attemptsMin {

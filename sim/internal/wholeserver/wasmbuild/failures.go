@@ -53,7 +53,8 @@ func (b *builder) cachingFailures(compile func(module string) error) func(module
 // immutablePackages returns the import paths of the packages that no edit of the program's source
 // can affect, and a cache key for their versions and current ports.
 func (b *builder) immutablePackages() (isImmutable map[string]bool, key []byte) {
-	isImmutable, key = map[string]bool{}, append([]byte(failuresName), b.key...)
+	isImmutable = map[string]bool{}
+	key = append([]byte(failuresName), b.key...)
 	isMutable := func(path string) bool { return !isImmutable[path] }
 	for _, p := range b.packages {
 		if p.Standard {

@@ -106,7 +106,8 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 			state.hasLinuxFiles = len(files) > 0 && !isOld
 		}
 		if len(files) > 0 && !isOld && !b.contains(found[0], found[0].SFiles, assemblyFunc) {
-			state.tried, state.platform = append(state.tried, files), targets[state.next-1].String()
+			state.tried = append(state.tried, files)
+			state.platform = targets[state.next-1].String()
 			return true, b.selectFiles(p, state, files)
 		}
 	}

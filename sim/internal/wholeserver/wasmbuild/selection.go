@@ -76,7 +76,8 @@ func (b *builder) prefersLinux(p, amd64, generic *goPackage) bool {
 		return true
 	}
 	// What a library has only for amd64 is an optimization, which may generate machine code.
-	linux, hasAssembly := amd64, b.contains(amd64, amd64.SFiles, assemblyFunc)
+	linux := amd64
+	hasAssembly := b.contains(amd64, amd64.SFiles, assemblyFunc)
 	if slices.Equal(ownFiles(generic), ownFiles(p)) && (hasAssembly || !b.isOwn(p)) {
 		return false
 	}

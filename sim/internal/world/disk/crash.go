@@ -18,7 +18,10 @@ func (d *Disk) Crash() {
 	d.file.abandon()
 	// The numbers of lost writes are not reused.
 	d.durable, d.stable = d.issued, d.issued
-	d.syncThrough, d.overdue, d.failure, d.writeFault = 0, false, 0, 0
+	d.syncThrough = 0
+	d.overdue = false
+	d.failure = 0
+	d.writeFault = 0
 	r, _ := d.read()
 	d.continueFrom(&r)
 }

@@ -166,7 +166,8 @@ func (p *boundarySlot) rot(bit uint64) {
 	if p.bytes == nil {
 		p.bytes = p.Append(nil)
 	}
-	p.bytes, p.torn = flip(p.bytes, bit), false
+	p.bytes = flip(p.bytes, bit)
+	p.torn = false
 	if slices.Equal(p.bytes, p.Append(nil)) {
 		flip(p.bytes, bit)
 	}
@@ -187,7 +188,8 @@ func (d *Disk) isDamageHidden() bool {
 	covered, ok := uint64(0), false
 	for i := range d.boundaries.slots {
 		if p := &d.boundaries.slots[i]; p.bytes == nil {
-			covered, ok = max(covered, p.Number), true
+			covered = max(covered, p.Number)
+			ok = true
 		}
 	}
 	return ok && covered < d.promised && d.hasDamagedWrites()

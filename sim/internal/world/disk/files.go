@@ -32,7 +32,8 @@ type FileWrite struct {
 func (w *FileWrite) apply(files []file) []file {
 	i := slices.IndexFunc(files, func(f file) bool { return f.name == w.File })
 	if i < 0 {
-		i, files = len(files), append(files, file{name: w.File})
+		i = len(files)
+		files = append(files, file{name: w.File})
 	}
 	if w.Replace {
 		files[i].data = files[i].data[:0]

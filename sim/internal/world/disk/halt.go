@@ -9,7 +9,10 @@ import (
 // Halt prepares the disk for manual stepping. It cancels the syncs in progress and clears all
 // active faults.
 func (d *Disk) Halt() {
-	d.syncThrough, d.overdue, d.writeFault, d.condition = 0, false, 0, Condition{}
+	d.syncThrough = 0
+	d.overdue = false
+	d.writeFault = 0
+	d.condition = Condition{}
 	d.file.abandon()
 }
 

@@ -34,5 +34,6 @@ func (v *View) ObserveTimer(c lab.TimerChange) {
 	for i := range row {
 		delta[i] = row[i] - log.last[i]
 	}
-	log.Deltas, log.last = append(log.Deltas, delta), row
+	log.Deltas = append(log.Deltas, delta)
+	log.last = row
 }

@@ -95,7 +95,8 @@ func (f *File) ReplicaSets(src string) (sets []*Node) {
 			open = append(open, i)
 		} else if src[i] == '}' && len(open) > 0 {
 			if start := open[len(open)-1]; len(open) == depth {
-				sets, depth = append(sets, parseObject(src[start:i+1], lines.at(start))...), 0
+				sets = append(sets, parseObject(src[start:i+1], lines.at(start))...)
+				depth = 0
 				open = open[:1] // enclosing objects are not parsed again
 			}
 			open = open[:len(open)-1]
@@ -140,7 +141,8 @@ var zoneReplicas = regexp.MustCompile(`(?i)\bconfigure\s+zone\s+using\b[^;]*?` +
 // ZoneConfigs returns the replication factors that the CockroachDB SQL statements in src set, as a
 // document, or nil if there are none.
 func ZoneConfigs(src string) *Node {
-	root, lines := &Node{Kind: Map, Line: 1}, lineCounter{src: src}
+	root := &Node{Kind: Map, Line: 1}
+	lines := lineCounter{src: src}
 	for _, m := range zoneReplicas.FindAllStringSubmatchIndex(src, -1) {
 		value := src[m[4]:m[5]]
 		root.add(&Node{Kind: Scalar, Key: "num_replicas", Value: value, Line: lines.at(m[2])})

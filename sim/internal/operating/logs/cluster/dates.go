@@ -39,7 +39,8 @@ func (d dates) complete(f *lines.Fact, at time.Time) time.Time {
 // datesOf infers missing dates by assuming that all logs end at about the same time. If no log has
 // a year, it uses year 4, a leap year.
 func datesOf(log *lines.Log) dates {
-	lacks, ends := make(dates, len(log.Streams)), make([]time.Time, len(log.Streams))
+	lacks := make(dates, len(log.Streams))
+	ends := make([]time.Time, len(log.Streams))
 	var latest time.Time
 	for i := range log.Facts {
 		f := &log.Facts[i]

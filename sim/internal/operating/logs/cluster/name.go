@@ -75,7 +75,8 @@ func isUUID(name string) bool { return len(name) == 36 && isID(name) }
 
 // places returns the host and the file of each server's lines, or "" if there are several.
 func (d *directory) places(log *lines.Log) (hosts, files []string) {
-	hosts, files = make([]string, len(d.servers)), make([]string, len(d.servers))
+	hosts = make([]string, len(d.servers))
+	files = make([]string, len(d.servers))
 	var seen raft.ServerSet
 	for i := range log.Facts {
 		s, id := &log.Streams[log.Facts[i].Stream], d.id(d.writers[i])
@@ -95,7 +96,8 @@ func (d *directory) places(log *lines.Log) (hosts, files []string) {
 // distinctParts returns the part of each file name that differs from the others: a and b for
 // a/etcd.log and b/etcd.log, n1 and n2 for site-n1.log and site-n2.log. A single file yields "".
 func distinctParts(files []string) []string {
-	names, parts := make([]string, len(files)), make([][]string, len(files))
+	names := make([]string, len(files))
+	parts := make([][]string, len(files))
 	for i, file := range files {
 		file = strings.TrimSuffix(file, ".gz")
 		if ext := path.Ext(file); !strings.ContainsAny(ext, "0123456789") {
@@ -132,7 +134,8 @@ func distinctParts(files []string) []string {
 // addressesAndIDs returns each server's address without a URL scheme, and the start of its ID, or
 // "". A server with several addresses has none, since one may be that of a clone.
 func (d *directory) addressesAndIDs() (addresses, ids []string) {
-	addresses, ids = make([]string, len(d.servers)), make([]string, len(d.servers))
+	addresses = make([]string, len(d.servers))
+	ids = make([]string, len(d.servers))
 	var seen raft.ServerSet
 	for _, name := range d.known {
 		id := d.id(name)

@@ -11,7 +11,8 @@ import (
 // dropOldCluster drops the events from before the cluster was last recreated from empty disks or
 // a snapshot. Terms start over then, so the two histories cannot be merged.
 func (c *Cluster) dropOldCluster(logs []serverLog) {
-	starts, oldEnd := make([]int, len(logs)), time.Time{}
+	starts := make([]int, len(logs))
+	oldEnd := time.Time{}
 	for i, log := range logs {
 		starts[i] = log.lastRecreation()
 		if starts[i] > 0 && log[starts[i]].from.After(c.Recreated) {
@@ -44,7 +45,8 @@ func (l serverLog) isFreshAt(at int, oldEnd time.Time) bool {
 func (l serverLog) lastRecreation() (at int) {
 	start, led := 0, raft.Term(0)
 	for i := range l {
-		m, previous := &l[i], &l[max(i-1, 0)]
+		m := &l[i]
+		previous := &l[max(i-1, 0)]
 		inOrder := !m.from.Before(previous.from) // otherwise an older log was appended
 		switch {
 		case m.Kind == lines.Restored && m.Term >= max(led, 1):
@@ -60,7 +62,8 @@ func (l serverLog) lastRecreation() (at int) {
 			if start > 0 && m.reusesTerm(led) {
 				at, led = start, 0
 			}
-			start, led = 0, max(led, m.Term)
+			start = 0
+			led = max(led, m.Term)
 		}
 	}
 	return at

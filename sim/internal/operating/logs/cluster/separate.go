@@ -130,8 +130,10 @@ func groupsOf(log *lines.Log, d dates) []group {
 	}
 	for i, other := range all {
 		if g := &all[root(i)]; root(i) != i {
-			g.streams, g.ids = append(g.streams, other.streams...), append(g.ids, other.ids...)
-			g.program, g.mixed = max(g.program, other.program), g.mixed || other.mixed
+			g.streams = append(g.streams, other.streams...)
+			g.ids = append(g.ids, other.ids...)
+			g.program = max(g.program, other.program)
+			g.mixed = g.mixed || other.mixed
 			g.extend(other.from)
 			g.extend(other.to)
 		}

@@ -28,7 +28,8 @@ func (a *analyzer) trackAlarms(e *Event) {
 		}
 		return
 	case !active:
-		i, *alarms = len(*alarms), append(*alarms, Alarm{Name: name, First: e})
+		i = len(*alarms)
+		*alarms = append(*alarms, Alarm{Name: name, First: e})
 		a.Changes = append(a.Changes, e)
 	}
 	if e.Kind == lines.QuotaExceeded {

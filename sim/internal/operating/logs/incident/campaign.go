@@ -38,7 +38,8 @@ func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 		// A candidacy that follows a pre-vote belongs to the same election.
 		if e.Kind == lines.BecamePreCandidate || s.role != lines.BecamePreCandidate ||
 			s.last.Kind == lines.ElectionTimeout {
-			c.Elections, c.previous = c.Elections+max(e.Count, 1), c.Last
+			c.Elections += max(e.Count, 1)
+			c.previous = c.Last
 		}
 		c.Last = e
 	case lines.VoteRequested, lines.RejectionReceived:
@@ -53,7 +54,8 @@ func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 		a.noteRequest(s, e)
 	case lines.BecameLeader:
 		if c := s.campaign; c != nil {
-			c.Elections, c.Last = max(c.Elections-1, 0), c.previous
+			c.Elections = max(c.Elections-1, 0)
+			c.Last = c.previous
 			if c.Elections == 0 {
 				c.Ignored = nil
 			}

@@ -110,7 +110,10 @@ func (a *analyzer) clip(e *Event) *Event {
 		return e
 	}
 	first, fact := *e, *e.Fact
-	first.Fact, first.Until, fact.Count, fact.LastLine = &fact, time.Time{}, 0, 0
+	first.Fact = &fact
+	first.Until = time.Time{}
+	fact.Count = 0
+	fact.LastLine = 0
 	return &first
 }
 
@@ -134,7 +137,8 @@ func (a *analyzer) observe(e *Event) {
 		if e.Kind == lines.BecameLeader && s.restored != nil && a.hasOnlyOneElection() {
 			a.Changes = append(a.Changes, s.restored) // the start explains the first election
 		}
-		s.role, s.term = e.Kind, max(s.term, e.Term)
+		s.role = e.Kind
+		s.term = max(s.term, e.Term)
 	case lines.SlowFsync, lines.LateHeartbeat:
 		if e.Count == 0 {
 			a.stalls = append(a.stalls, e)
@@ -144,7 +148,8 @@ func (a *analyzer) observe(e *Event) {
 			a.Changes = append(a.Changes, e)
 		}
 	case lines.LeaderAnnounced:
-		a.Changes, a.State.Announced = append(a.Changes, e), e
+		a.Changes = append(a.Changes, e)
+		a.State.Announced = e
 	}
 	s.last = e
 }

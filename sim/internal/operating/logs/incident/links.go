@@ -34,7 +34,8 @@ func (a *analyzer) trackLinks(s *serverState, e *Event) {
 			return // the writer is closing its own connections, or the failure is old
 		}
 		if at < 0 {
-			at, s.links = len(s.links), append(s.links, &Link{From: e.Server, To: e.Peer})
+			at = len(s.links)
+			s.links = append(s.links, &Link{From: e.Server, To: e.Peer})
 		}
 		link := s.links[at]
 		link.extend(e)

@@ -69,7 +69,8 @@ func (a *analyzer) findState() {
 	}
 	for _, d := range a.Downtimes {
 		if !d.isOverAt(a.To) {
-			state.Down, state.DownSet = append(state.Down, d), state.DownSet.With(d.Server)
+			state.Down = append(state.Down, d)
+			state.DownSet = state.DownSet.With(d.Server)
 		}
 	}
 	if last := a.lastLeadership(); last != nil && last.Cause == NotLost {

@@ -92,7 +92,8 @@ func (a *analyzer) find(leader raft.ServerID, term raft.Term) *Leadership {
 // add inserts a leadership in the order of terms. Terms start over after a restore from a snapshot,
 // so it never goes before one that precedes the writer's last start.
 func (a *analyzer) add(leader raft.ServerID, term raft.Term, e *Event) *Leadership {
-	l, at := &Leadership{Leader: leader, Term: term, Start: e}, len(a.Leaderships)
+	l := &Leadership{Leader: leader, Term: term, Start: e}
+	at := len(a.Leaderships)
 	started := a.servers[e.Server].started
 	for _, other := range slices.Backward(a.recent()) {
 		if !a.precedes(l, other) || started != nil && started.At.After(other.Start.At) {

@@ -21,7 +21,8 @@ func (r *Reader) noteHeading(record []byte) {
 	isRemark := !dated && apart && name == nil
 	goesBack := dated && r.prose && r.latest.endsAfter(at)
 	if goesBack || isRemark && r.startsExcerpt(record) {
-		name, r.gaps = fmt.Append(nil, Excerpt, len(r.streams)+1), r.gaps+1
+		name = fmt.Append(nil, Excerpt, len(r.streams)+1)
+		r.gaps++
 	}
 	if len(record) < minWrapWidth && ellipsis.Match(record) {
 		r.gaps++

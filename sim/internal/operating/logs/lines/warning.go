@@ -84,7 +84,10 @@ func (r *Reader) warn(text []byte) {
 		exit.Prior = s.priorWarning()
 	} else if level == Fatal && s.endsWith(text) {
 		f := s.warning.fact()
-		f.Kind, f.Level, f.Text, r.latest = Exited, 0, "", s
+		f.Kind = Exited
+		f.Level = 0
+		f.Text = ""
+		r.latest = s
 		s.add(&f)
 		r.omitted += s.trim(capacity / len(r.streams))
 	}
@@ -121,7 +124,10 @@ type headerCache struct {
 
 func (c *headerCache) set(text []byte, size int, s *stream, level Level) {
 	h, _ := headerOf(text[:size])
-	c.stream, c.text, c.first, c.own = s, append(c.text[:0], text[:size]...), h.first, h.own
+	c.stream = s
+	c.text = append(c.text[:0], text[:size]...)
+	c.first = h.first
+	c.own = h.own
 	c.level = 0
 	if (level == Warn || level == Error) && bytes.IndexByte(c.text, '{') < 0 {
 		c.level = level

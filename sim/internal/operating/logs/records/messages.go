@@ -25,7 +25,8 @@ func match(events []cluster.Event) messages {
 	counts := make(map[link]uint32)
 	for i := range events {
 		e := &events[i]
-		out, in := link{e.Server, e.Peer, e.Message}, link{e.Peer, e.Server, e.Message}
+		out := link{e.Server, e.Peer, e.Message}
+		in := link{e.Peer, e.Server, e.Message}
 		switch e.Kind {
 		case lines.VoteRequested:
 			inFlight[out] = i + 1

@@ -31,7 +31,8 @@ const (
 // BeginSync begins a sync of a directory, or of the pages of a file that overlap the range
 // [from, to). It reports whether the sync has anything to do.
 func (s *System) BeginSync(n *Node, from, to int64, scope Scope) (sync Sync, needed bool) {
-	from, to = from&^(PageSize-1), pageEnd(min(to, fileSizeMax))
+	from = from &^ (PageSize - 1)
+	to = pageEnd(min(to, fileSizeMax))
 	sync = Sync{node: n, from: from, to: to, writes: s.writes, changes: max(n.edited, n.truncated)}
 	switch {
 	case s.StrictDirectories && n.Links == 0 && !n.IsDir(): // btrfs does not log a removed file

@@ -281,7 +281,8 @@ func (s *System) Rename(fromDir *Node, fromPath string, toDir *Node, toPath stri
 
 func (s *System) move(from, to entry) {
 	what := "the renaming of " + from.path() + " to " + to.path()
-	removal, addition := entry{from.dir, from.name, nil}, entry{to.dir, to.name, from.node}
+	removal := entry{from.dir, from.name, nil}
+	addition := entry{to.dir, to.name, from.node}
 	if !s.StrictDirectories || from.node.IsDir() {
 		s.changeNames(change{what: what}, removal, addition)
 		return

@@ -48,7 +48,9 @@ func (s *System) changeNames(c change, entries ...entry) {
 			old.relinked, c.followsDirectory = number, c.followsDirectory || old.IsDir()
 		}
 		if n := e.node; n != nil {
-			n.created, n.named, n.relinked = cmp.Or(n.created, number), number, number
+			n.created = cmp.Or(n.created, number)
+			n.named = number
+			n.relinked = number
 		}
 	}
 	s.log(c)
@@ -79,7 +81,8 @@ func (s *System) commit(number uint64) {
 	for _, c := range slices.Backward(s.journal[:index+1]) {
 		if needsAll || needed.hasDirectoryOf(&c) {
 			needed.add(&c)
-			committed, needsAll = append(committed, c), needsAll || c.followsAll
+			committed = append(committed, c)
+			needsAll = needsAll || c.followsAll
 		} else {
 			kept = append(kept, c)
 		}

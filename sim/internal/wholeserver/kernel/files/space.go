@@ -70,7 +70,8 @@ func (s *System) setUnsynced(file *Node, writes []write, cost int) {
 		s.dirty = append(s.dirty, file)
 	case !wasClean && len(writes) == 0:
 		i := slices.Index(s.dirty, file)
-		s.dirty, writes = slices.Delete(s.dirty, i, i+1), nil
+		s.dirty = slices.Delete(s.dirty, i, i+1)
+		writes = nil
 	}
 	file.unsynced = writes
 	s.dirtyBytes += cost
@@ -101,7 +102,8 @@ func (s *System) Reserve(file *Node, from, to int64) Error {
 	if s.Full && file.allocatedEnd(from, to) < to {
 		return ErrNoSpace
 	}
-	from, to = from&^(PageSize-1), min(to, fileSizeMax)
+	from = from &^ (PageSize - 1)
+	to = min(to, fileSizeMax)
 	if r, last := file.reserved, len(file.reserved)-1; last >= 0 && r[last].adjoins(from) {
 		r[last].to = max(r[last].to, to)
 	} else {
