@@ -67,10 +67,7 @@ func lastWords(output, ending string) (text, place string) {
 		return output + "; " + ending, ""
 	}
 	if m := cAssertion.FindStringSubmatch(output); m != nil {
-		earlier := m[1]
-		assertion := m[2]
-		condition := m[3]
-		function := m[4]
+		earlier, assertion, condition, function := m[1], m[2], m[3], m[4]
 		if condition != "0" && condition != "false" && !helper.MatchString(function) {
 			return assertion, ""
 		}

@@ -31,7 +31,7 @@ const (
 // BeginSync begins a sync of a directory, or of the pages of a file that overlap the range
 // [from, to). It reports whether the sync has anything to do.
 func (s *System) BeginSync(n *Node, from, to int64, scope Scope) (sync Sync, needed bool) {
-	from = from &^ (PageSize - 1)
+	from &^= PageSize - 1
 	to = pageEnd(min(to, fileSizeMax))
 	sync = Sync{node: n, from: from, to: to, writes: s.writes, changes: max(n.edited, n.truncated)}
 	switch {

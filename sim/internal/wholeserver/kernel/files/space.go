@@ -102,7 +102,7 @@ func (s *System) Reserve(file *Node, from, to int64) Error {
 	if s.Full && file.allocatedEnd(from, to) < to {
 		return ErrNoSpace
 	}
-	from = from &^ (PageSize - 1)
+	from &^= PageSize - 1
 	to = min(to, fileSizeMax)
 	if r, last := file.reserved, len(file.reserved)-1; last >= 0 && r[last].adjoins(from) {
 		r[last].to = max(r[last].to, to)
