@@ -76,7 +76,7 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	defer k.shell.during("explaining the failure")()
 	_ = k.timeline.Close() // sinks.close reports the error
 	result.Explain(s)
-	o := k.flags.timelineFor(k.shell, s, result)
+	o := k.flags.timelineFor(k.shell, s, result.Seed, result)
 	if !k.flags.full && !k.flags.hasStop && result.LacksProgress() && result.Stuck == "" {
 		o.Abridge, o.StallStart = true, result.LastProgress(s)
 	}

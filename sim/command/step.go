@@ -191,7 +191,7 @@ func (p *stepper) goToLandmark(letter string) error {
 // begin restarts the run and its timeline.
 func (p *stepper) begin() {
 	p.sinks = sinks{}
-	p.sinks.addTimeline(p.sh, p.scenario, p.flags.timelineOptions, p.out)
+	p.sinks.addTimeline(p.sh, p.scenario, *p.scenario.Seed, p.flags.timelineOptions, p.out)
 	observe := p.sinks.observe()
 	l := p.sh.controls.Attach(new(lab.Lab))
 	p.walk = l.Walk(p.scenario, *p.scenario.Seed, func(r *record.Record) {
@@ -254,7 +254,7 @@ func (p *stepper) printRecords() {
 		return
 	}
 	var records sinks
-	records.addTimeline(p.sh, p.scenario, timelineOptions{verbose: true}, p.out)
+	records.addTimeline(p.sh, p.scenario, *p.scenario.Seed, timelineOptions{verbose: true}, p.out)
 	for i := range p.event {
 		records.timeline.Observe(&p.event[i])
 	}

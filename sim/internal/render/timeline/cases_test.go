@@ -422,7 +422,9 @@ func checkTimelines(t *testing.T, cases []timelineCase) {
 	t.Helper()
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			text, lines := renderLines(t, timeline.Options{Servers: 3, Clients: 4, Width: 200}, stream(c.events))
+			all := raft.Servers(3)
+			options := timeline.Options{Servers: 3, Clients: 4, Width: 200, StickyInPreVotes: all, StickyInVotes: all}
+			text, lines := renderLines(t, options, stream(c.events))
 			if got := outline(lines); got != c.lines {
 				t.Errorf("got lines %q, want %q:\n%s", got, c.lines, text)
 			}

@@ -158,7 +158,7 @@ func TestReasons_NeedEvidence(t *testing.T) {
 		},
 	} {
 		t.Run(test.phrase, func(t *testing.T) {
-			options := timeline.Options{Servers: 3, Clients: 1, Width: 300}
+			options := timeline.Options{Servers: 3, Clients: 1, Width: 300, StickyInPreVotes: raft.Servers(3)}
 			timelineOf := func(events []event) string {
 				return render(t, options, stream(slices.Concat(leading, events, []event{test.last})))
 			}
@@ -187,10 +187,10 @@ func TestLease_IsNeverAssumed(t *testing.T) {
 // TestRejectedVote_ProtectsALeaderOnlyWithCheckQuorum lets n3 adopt a term and reject its candidate.
 func TestRejectedVote_ProtectsALeaderOnlyWithCheckQuorum(t *testing.T) {
 	events := []event{hearsLeader, {at(record.BecameFollower, 3, 6, 0)}, refusal(raft.RequestVote, 6, 6)}
-	for _, checkQuorum := range []bool{false, true} {
-		text := render(t, timeline.Options{Servers: 3, Width: 300, CheckQuorum: checkQuorum}, stream(events))
-		if strings.Contains(text, "has just heard") != checkQuorum {
-			t.Errorf("with CheckQuorum = %v, want the reason only with that option:\n%s", checkQuorum, text)
+	for _, sticky := range []raft.ServerSet{raft.SetOf(1, 2), raft.SetOf(3)} {
+		text := render(t, timeline.Options{Servers: 3, Width: 300, StickyInVotes: sticky}, stream(events))
+		if strings.Contains(text, "has just heard") != sticky.Has(3) {
+			t.Errorf("with CheckQuorum on %v, want the reason only if n3 has that option:\n%s", sticky, text)
 		}
 	}
 }

@@ -131,7 +131,7 @@ func number(word string) int {
 func falseLines(s *scenario.Scenario, seed uint64, checked map[string]int) (problems []string) {
 	h := &history{isPaxos: s.Cluster.Server.Protocol == "multipaxos"}
 	var lines []timeline.Line
-	options := view.TimelineOptions(s, nil)
+	options := view.TimelineOptions(s, seed, nil)
 	options.OnLine = func(l timeline.Line) { lines = append(lines, l) }
 	printer := timeline.New(writer(func(p []byte) (int, error) { return len(p), nil }), options)
 	new(lab.Lab).Run(s, seed, func(r *record.Record) {

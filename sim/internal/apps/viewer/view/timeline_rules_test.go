@@ -34,7 +34,7 @@ workload.script = [
 				dropped = append(dropped, r.Event)
 			}
 		})
-		for _, l := range timelineLines(s, view.TimelineOptions(s, nil)) {
+		for _, l := range timelineLines(s, view.TimelineOptions(s, 1, nil)) {
 			if strings.Contains(l.What, "message rule 1") {
 				printed = append(printed, l.Event)
 			}
@@ -57,7 +57,7 @@ func TestTimelineShowsTheArrivalOfADuplicate(t *testing.T) {
 			arrivals = append(arrivals, r.Event)
 		}
 	})
-	for _, l := range timelineLines(s, view.TimelineOptions(s, nil)) {
+	for _, l := range timelineLines(s, view.TimelineOptions(s, 1, nil)) {
 		if strings.Contains(l.What, "receives the duplicated") {
 			printed = append(printed, l.Event)
 		}

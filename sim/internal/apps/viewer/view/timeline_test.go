@@ -36,7 +36,7 @@ func TestTimelineMarksViolations(t *testing.T) {
 	if r.Evidence(0) == "" || string(r.JSON(0)) != before {
 		t.Fatalf("Explain found no evidence, or changed the JSON: %q", r.Evidence(0))
 	}
-	o := view.TimelineOptions(s, &r)
+	o := view.TimelineOptions(s, 1, &r)
 	lines, marked := timelineLines(s, o), 0
 	for i, l := range lines {
 		if marked == len(r.Violations) || !strings.Contains(l.What, r.Violations[marked].Message) {
@@ -71,7 +71,7 @@ func TestAbridgedTimeline(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := new(lab.Lab).Run(s, 1, nil)
-	o := view.TimelineOptions(s, nil)
+	o := view.TimelineOptions(s, 1, nil)
 	o.Violations = []timeline.Violation{{Event: r.Events, Check: "CHECK"}}
 	full := timelineLines(s, o)
 	o.Abridge, o.StallStart = true, full[len(full)/2].Event
@@ -113,7 +113,7 @@ func TestTimelineShowsMessageRules(t *testing.T) {
 				dropped = append(dropped, r.Event)
 			}
 		})
-		o := view.TimelineOptions(s, nil)
+		o := view.TimelineOptions(s, 1, nil)
 		o.Rules[0].Effect = "EFFECT"
 		for _, l := range timelineLines(s, o) {
 			if strings.Contains(l.What, "EFFECT") {
@@ -136,7 +136,7 @@ message = [{link = {from = "n1", to = "n2"}, nth = 1, do = "delay", by = "5ms"}]
 		if err != nil {
 			t.Fatal(err)
 		}
-		o := view.TimelineOptions(s, nil)
+		o := view.TimelineOptions(s, 1, nil)
 		o.Rules[0].Effect = "EFFECT"
 		got := slices.ContainsFunc(timelineLines(s, o), func(l timeline.Line) bool {
 			return strings.Contains(l.What, "EFFECT")
