@@ -258,6 +258,8 @@ func (h *history) checkOutcomeOf(what string, returned *record.Record) string {
 		return fmt.Sprintf("it is executed in event %d", executedIn)
 	case strings.Contains(what, "may still") && (isExecuted || returned.Index != 0):
 		return "it has been executed, or its session has expired"
+	case strings.Contains(what, "may still") && len(proposals) == 0:
+		return "it has no entry"
 	case strings.Contains(what, "may still") && h.isOutdated(proposals[0], returned.Event):
 		return "an entry of a later term precedes it"
 	case strings.Contains(what, "never arrived") && len(proposals)+len(ofRequest(record.Refused)) > 0:
