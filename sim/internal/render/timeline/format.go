@@ -20,6 +20,11 @@ func (s indexRange) single() bool { return s.from == s.to }
 
 func (s indexRange) has(index raft.Index) bool { return s.from <= index && index <= s.to }
 
+// touches reports whether s and other overlap or are adjacent.
+func (s indexRange) touches(other indexRange) bool {
+	return s.from <= other.to+1 && other.from <= s.to+1
+}
+
 // with returns the smallest range that contains s and other. If s is zero, it returns other.
 func (s indexRange) with(other indexRange) indexRange {
 	if s == (indexRange{}) {

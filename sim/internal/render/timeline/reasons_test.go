@@ -246,3 +246,16 @@ func TestSnapshots_EachGetsALine(t *testing.T) {
 		t.Errorf("got %+v, want a line for entry 5 to n1, and one for entry 8 to n3", lines)
 	}
 }
+
+// TestPaxos_HugeSlotsEnd checks that the printer does not visit every slot of a huge range.
+func TestPaxos_HugeSlotsEnd(t *testing.T) {
+	_, lines := renderLines(t, timeline.Options{Servers: 3, Protocol: "multipaxos"}, stream([]event{
+		{at(record.Accepted, 2, 1, 1)}, {at(record.Persisted, 2, 1, maxIndex)},
+		{at(record.Accepted, 3, 1, 1), append1(3, maxIndex, 1)}, {at(record.Persisted, 3, 1, maxIndex)},
+		{at(record.Accepted, 1, 1, 1), at(record.Committed, 1, 1, maxIndex-1)},
+		{at(record.BecameLeader, 1, 1, 0)}, {at(record.Committed, 1, 1, maxIndex)},
+	}))
+	if last := lines[len(lines)-1]; last.Who != "n1" || last.At != vtime.Time(6*ms) {
+		t.Errorf("got %+v, want the last commit of n1", last)
+	}
+}

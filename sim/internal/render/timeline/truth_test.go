@@ -34,7 +34,7 @@ func TestTimeline_AgreesWithRecords(t *testing.T) {
 				}
 			}
 			rapid.Check(t, func(t *rapid.T) { check(t, rapid.Uint64Range(1, 1e9).Draw(t, "seed")) })
-			for _, seed := range []uint64{1, 10, 18, 62, 88, 106, 107, 147, 188, 201} {
+			for _, seed := range []uint64{1, 10, 18, 62, 88, 106, 107, 147, 188, 201, 754554} {
 				check(t, seed)
 			}
 			for _, c := range claims {
