@@ -6,7 +6,6 @@ import (
 
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/lab/capture"
 	"raftkv/sim/internal/learning/course"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/scenario"
@@ -94,7 +93,7 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 		}
 	} else if stop != (lab.Stop{}) {
 		newObserver().RunUntil(s, result.Seed, stop, printer.Observe)
-	} else if kept := capture.Of(result); kept.IsComplete() {
+	} else if kept := lab.RecordingOf(result); kept.IsComplete() {
 		kept.Play(printer.Observe)
 	} else if again.Run(s, result.Seed, printer.Observe).Hash != result.Hash {
 		return // the run is nondeterministic, and the verdict is about the first one

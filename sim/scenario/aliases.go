@@ -20,5 +20,5 @@ type Ratio = random.Ratio
 
 // A Cluster configures the servers, network, clients, and faults of a [Scenario]. Only [Read] and
 // the functions that call it validate a scenario, so prefer an [Assignment] to changing a field.
-// See [raftkv/sim/internal/world.Config].
+// [Scenario].Cluster says which parts are promised. See [raftkv/sim/internal/world.Config].
 type Cluster = world.Config

@@ -7,7 +7,6 @@ import (
 
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/world/client"
-	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
@@ -19,13 +18,13 @@ import (
 // value.
 func (s *Scenario) Digest() uint64 {
 	world := Scenario{Cluster: s.Cluster}
-	client.DropExpectations(&world.Cluster.Client)
+	world.Cluster.Client.DropExpectations()
 	if s.impliedSilence {
 		// The release that saved the run had no silent_crashes key.
 		world.Cluster.Network.SilentCrashes = false
 	}
 	if s.impliedHolding {
-		*server.DeposedOf(&world.Cluster.Server) = 0 // nor did it have deposed_leader
+		world.Cluster.Server.Deposed = 0 // nor did it have deposed_leader
 	}
 	settings := world.Settings()
 	left := laterDefaults(settings)

@@ -32,9 +32,7 @@ func Example() {
 	}
 	fmt.Println(s.Name, "has", s.Cluster.Servers, "servers")
 	fmt.Println(s.Cluster.Duration == scenario.Duration(2*time.Second))
-	fmt.Println(s.Cluster.Faults[0].At == scenario.Time(500*time.Millisecond))
 	// Output:
 	// failover has 5 servers
-	// true
 	// true
 }

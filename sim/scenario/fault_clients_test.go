@@ -5,7 +5,6 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/scenario"
 )
 
@@ -31,7 +30,7 @@ func TestWhichProtocolsHaveFaultsOfClients(t *testing.T) {
 	}
 	for seed := range uint64(100) {
 		for _, f := range stress.ForSeed(seed).Cluster.Faults {
-			if len(fault.ClientsOf(&f)) > 0 {
+			if len(f.NamedClients()) > 0 {
 				t.Errorf("seed %d generates %v for a black box", seed, &f)
 			}
 		}

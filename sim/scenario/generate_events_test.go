@@ -3,7 +3,6 @@ package scenario_test
 import (
 	"testing"
 
-	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
 )
 
@@ -35,7 +34,7 @@ func TestGeneratedLimitsCoverHeartbeats(t *testing.T) {
 	}
 	for seed := range uint64(30) {
 		c := &s.ForSeed(seed).Cluster
-		if world.HealsPartly(c) || c.MaxEvents < 2*8*720_000 {
+		if c.HealsPartly() || c.MaxEvents < 2*8*720_000 {
 			t.Errorf("seed %d: heal is %+v, and max_events is %d", seed, c.Heal, c.MaxEvents)
 		}
 	}

@@ -107,10 +107,10 @@ func checkClocks(r *toml.Reader, kinds *toml.Node, p *fault.Plan) {
 	s := stateOf(r).scenario
 	always := s.Cluster.Server.Reads == server.ReadLease
 	const anyDrift = math.MaxInt64 // if leases are randomized, the nemesis adapts to each run
-	bounded := fault.SafeForLeases(p.Kinds, anyDrift)
+	bounded := p.Kinds.SafeForLeases(anyDrift)
 	others := bounded
 	if always {
-		others = fault.SafeForLeases(p.Kinds, s.Cluster.Rho)
+		others = p.Kinds.SafeForLeases(s.Cluster.Rho)
 	}
 	switch {
 	case !s.mayLease():

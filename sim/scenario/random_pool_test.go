@@ -7,7 +7,6 @@ import (
 
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 )
 
@@ -27,7 +26,7 @@ func (w *fileBuilder) stop() vtime.Time {
 
 func (w *fileBuilder) pools() {
 	c := &w.want.Cluster
-	plan := client.PlanOf(&c.Client)
+	plan := &c.Client.Plan
 	for i := range rapid.IntRange(0, 2).Draw(w.t, "pools") {
 		p := client.Pool{Name: fmt.Sprint("p", i)}
 		w.line("[[workload.pool]]\nname = %q", p.Name)
@@ -62,7 +61,7 @@ func (w *fileBuilder) poolLoad(p *client.Pool) {
 	}
 	if w.include("arrivals") {
 		rate := uint64(w.int("arrivals.rate", 1, 1000))
-		p.Arrivals = new(client.SharedArrivals(1000*rate, random.Exponential, world.Unpooled(&w.want.Cluster)))
+		p.Arrivals = new(client.SharedArrivals(1000*rate, random.Exponential, w.want.Cluster.Unpooled()))
 	} else if w.include("think_time") {
 		p.ThinkTime = new(w.dist("think_time"))
 	}

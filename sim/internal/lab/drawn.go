@@ -34,5 +34,5 @@ func (l *Lab) Waited(w world.Waits) world.Waits {
 
 // UsedSeed reports whether a random draw may have affected l's last run, which was of s.
 func UsedSeed(l *Lab, s *scenario.Scenario) bool {
-	return s.Generates() || s.Cluster.Draws() || world.UsesSeed(l.world)
+	return s.Generates() || s.Cluster.Draws() || l.world.UsesSeed()
 }

@@ -236,7 +236,7 @@ func TestMessageRule_MatchesRequestType(t *testing.T) {
 }
 
 func hasClientFaults(s *scenario.Scenario) bool {
-	return slices.ContainsFunc(s.Cluster.Faults, func(f fault.Fault) bool { return len(fault.ClientsOf(&f)) > 0 })
+	return slices.ContainsFunc(s.Cluster.Faults, func(f fault.Fault) bool { return len(f.NamedClients()) > 0 })
 }
 
 // TestStressHasFaultsOfClients also checks that such runs pass and replay from their files, and that

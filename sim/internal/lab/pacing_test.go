@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
 
@@ -147,7 +146,7 @@ func TestRegionOfPoolEqualsListedClients(t *testing.T) {
 			t.Errorf("%s: %v with %v, want %v with %v", set, got.Hash, got.regions, want.Hash, want.regions)
 		}
 		s := figureCase(t, "remote-pool.toml", common...)
-		world.RemovePools(&s.Cluster)
+		s.Cluster.RemovePools()
 		if r := new(Lab).Run(s.Scenario, 1, nil); r.Hash != want.Hash {
 			t.Errorf("%s, without the pool: %v, want %v", set, r.Hash, want.Hash)
 		}

@@ -12,7 +12,6 @@ import (
 	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
-	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -160,7 +159,7 @@ func TestEstimatedRequestsDoNotExcuseLiveness(t *testing.T) {
 		}
 		var l Lab
 		r := l.Run(s.Scenario, 1, nil)
-		if e := world.ExcuseOf(l.world, s.Cluster, l.world.Started()); e.Why != "" || Extended(&r) == 0 {
+		if e := l.world.Excuse(s.Cluster, l.world.Started()); e.Why != "" || Extended(&r) == 0 {
 			t.Errorf("%s: got the excuse %q and an extension of %v, want no excuse and an extension",
 				load, e.Why, Extended(&r))
 		}
@@ -207,7 +206,7 @@ func TestRandomPools(t *testing.T) {
 		if len(sent) > s.Cluster.Requests() {
 			t.Fatalf("%d requests exceed the estimate of %d", len(sent), s.Cluster.Requests())
 		}
-		for load := range world.Loads(&s.Cluster) {
+		for load := range s.Cluster.Loads() {
 			checkLoad(t, &l, load, sent)
 		}
 		saved, err := scenario.Parse("saved.toml", r.Record(s))
@@ -223,7 +222,7 @@ func TestRandomPools(t *testing.T) {
 // checkLoad checks that the requests of a load are due within its period, and that a preload repeats
 // no key.
 func checkLoad(t *rapid.T, l *Lab, load world.Load, sent []record.Record) {
-	start, stop := world.TallyOf(l.world, load).Busy.From, client.PlanOf(load.Config).Stop
+	start, stop := l.world.Tally(load).Busy.From, load.Config.Plan.Stop
 	var keys []string
 	for _, r := range sent {
 		if !load.Has(r.Client) {

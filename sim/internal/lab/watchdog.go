@@ -2,7 +2,6 @@ package lab
 
 import (
 	"raftkv/sim/internal/system/watchdog"
-	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
 
@@ -17,7 +16,7 @@ func (l *Lab) advance(scenario string, seed uint64, stop Stop) record.Ending {
 	case l.isGuest || !watchdog.WatchesCore():
 		return l.world.RunUntil(stop)
 	case l.watchdogCall != nil:
-		world.ReportSteps(l.world, l.watchdogCall)
+		l.world.ReportSteps(l.watchdogCall)
 		l.watchdogCall.BeginRun(scenario, seed)
 		defer l.watchdogCall.EndRun()
 		return l.world.RunUntil(stop)

@@ -5,7 +5,6 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/world/server"
 )
 
 // A chunkLog notes when a server has acknowledged more of a snapshot than ever before.
@@ -25,7 +24,7 @@ type snapshotTransfer struct {
 // noteChunk is called when a server sends an InstallSnapshotResponse.
 func (l *links) noteChunk(m *raft.Message) {
 	c := &l.chunks[m.From]
-	t := snapshotTransfer{m.Term, m.LastIncluded.Index, server.Boots(&l.cluster.servers[m.From])}
+	t := snapshotTransfer{m.Term, m.LastIncluded.Index, l.cluster.servers[m.From].Boots()}
 	if t != c.current {
 		c.current, c.offset = t, 0
 	}
@@ -37,7 +36,7 @@ func (l *links) noteChunk(m *raft.Message) {
 
 // HasStoredChunk reports whether a server has acknowledged a new part of a snapshot in a period,
 // which excludes its end.
-func HasStoredChunk(w *World, id raft.ServerID, in vtime.Span) bool {
+func (w *World) HasStoredChunk(id raft.ServerID, in vtime.Span) bool {
 	times := w.links.chunks[id].times
 	i, _ := slices.BinarySearch(times, in.From)
 	return i < len(times) && times[i] < in.To

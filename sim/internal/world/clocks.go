@@ -6,7 +6,7 @@ import (
 )
 
 // BaseDrift returns the drift of a server's clock while no fault changes it, in parts per billion.
-func BaseDrift(w *World, id raft.ServerID) int64 { return w.hosts.byID[id].drift }
+func (w *World) BaseDrift(id raft.ServerID) int64 { return w.hosts.byID[id].drift }
 
 // UsesLeases reports whether the leaders of a resolved configuration serve reads under a lease.
-func UsesLeases(c *Config) bool { return c.Server.Reads == server.ReadLease }
+func (c *Config) UsesLeases() bool { return c.Server.Reads == server.ReadLease }

@@ -31,7 +31,7 @@ func (c *Config) loadTime() vtime.Duration {
 // whatever the configuration says.
 func (c *Config) queueTime(entries uint64) vtime.Duration {
 	serial := c.Server.Disk.Serial || c.Ranges.Serial != (Range{})
-	if !serial && !SyncsBlock(c) && !c.Server.IsBlackBox() {
+	if !serial && !c.SyncsBlock() && !c.Server.IsBlackBox() {
 		return 0
 	}
 	return cappedProduct(entries*writesPerEntry, c.syncTime())

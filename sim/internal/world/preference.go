@@ -86,7 +86,7 @@ func (c *Config) Eligible() raft.ServerSet {
 // Places, and a tie goes to the region that reaches the highest count first.
 func (c *Config) busiestRegion() (region string) {
 	clients, most := map[string]int{}, 0
-	for _, p := range Places(c) {
+	for _, p := range c.Places() {
 		if p.Client == 0 {
 			continue
 		}

@@ -4,16 +4,15 @@ import (
 	"cmp"
 	"slices"
 
-	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/network"
 )
 
 // Places returns c.Network.Places, extended by the other clients of each pool that has a region.
 // The caller must not modify the result.
-func Places(c *Config) []network.Place {
+func (c *Config) Places() []network.Place {
 	var added []network.Place
-	number := Unpooled(c)
-	for _, pool := range client.PlanOf(&c.Client).Pools {
+	number := c.Unpooled()
+	for _, pool := range c.Client.Plan.Pools {
 		for range pool.Clients {
 			number++
 			isListed := func(p network.Place) bool { return p.Client == number }
@@ -34,10 +33,10 @@ func Places(c *Config) []network.Place {
 
 // RemovePools removes the pools of c, but keeps their clients, each in its region. A region that
 // only a disabled pool has disappears with its links.
-func RemovePools(c *Config) {
+func (c *Config) RemovePools() {
 	n := &c.Network
-	n.Places = Places(c)
-	client.PlanOf(&c.Client).Pools = nil
+	n.Places = c.Places()
+	c.Client.Plan.Pools = nil
 	exists := func(e network.End) bool {
 		isThere := func(p network.Place) bool { return p.Region == e.Region }
 		return e.Region == "" || slices.ContainsFunc(n.Places, isThere)

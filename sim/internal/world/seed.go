@@ -16,23 +16,23 @@ import (
 // that, because a draw may rarely matter. A new use of randomness must be added here.
 
 // UsesSeed reports whether a random draw may have affected w's run so far.
-func UsesSeed(w *World) bool {
+func (w *World) UsesSeed() bool {
 	for i := range w.clients.byNumber {
 		if w.clients.byNumber[i].HasGuessedServer() {
 			return true
 		}
 	}
-	return IsRandomized(&w.config)
+	return w.config.IsRandomized()
 }
 
 // IsRandomized reports whether c leaves anything to the seed, other than the servers that clients
-// try. Only a run shows whether they have a choice; see [UsesSeed].
-func IsRandomized(c *Config) bool {
-	caller := server.CallerOf(&c.Server)
+// try. Only a run shows whether they have a choice; see [World.UsesSeed].
+func (c *Config) IsRandomized() bool {
+	caller := &c.Server.Caller
 	return slices.Contains([]bool{
 		c.Draws(), c.Server.IsBlackBox(), c.Groups.Count > 0, c.Drift.Min != c.Drift.Max,
 		caller.FalseUnreachable|caller.RepeatPersisted|caller.EarlyTimeouts != 0,
-		caller.InvalidChanges != 0, caller.MixedLimits, *client.RetryMax(&c.Client) != 0,
+		caller.InvalidChanges != 0, caller.MixedLimits, c.Client.RetryMax != 0,
 		c.Requests() > len(c.Client.Script), c.Client.Route == client.Challenge,
 		hasRandomLinks(&c.Network), slices.ContainsFunc(c.Faults, isRandomFault),
 		len(c.Waits) == 0 && c.hasRandomServers(), // with Waits, their streams have a fixed seed
@@ -66,7 +66,7 @@ func (c *Config) hasRandomServers() bool {
 			return true
 		}
 	}
-	s, caller := &c.Server, server.CallerOf(&c.Server)
+	s, caller := &c.Server, &c.Server.Caller
 	failsRestore := func(f fault.Fault) bool { return f.Do == faultverb.FailRestore }
 	return slices.Contains([]bool{
 		s.Protocol != "", s.Timers != server.StandardTimers, varies(&s.CandidateTimeout),

@@ -50,7 +50,7 @@ func (w *World) startSpuriousInputs() {
 
 // meanInterval returns the mean time between the inputs of a kind, or 0 if that kind is disabled.
 func (sp *spuriousInputs) meanInterval(kind spuriousKind) vtime.Duration {
-	caller := server.CallerOf(&sp.config.Server)
+	caller := &sp.config.Server.Caller
 	return [spuriousKinds]vtime.Duration{
 		caller.FalseUnreachable, caller.RepeatPersisted, caller.EarlyTimeouts,
 		caller.InvalidChanges,

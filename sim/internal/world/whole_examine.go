@@ -7,7 +7,7 @@ import (
 
 // Examine simulates a run until stop or its end, and calls visit for each machine that has run a
 // process. The run is then discarded, so visit may change the servers.
-func Examine(c *Config, seed uint64, stop Stop, visit func(raft.ServerID, *server.Server)) {
+func (c *Config) Examine(seed uint64, stop Stop, visit func(raft.ServerID, *server.Server)) {
 	w := new(World)
 	w.Reset(c, seed, nil)
 	w.staysOpen = true

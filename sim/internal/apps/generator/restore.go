@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -83,7 +82,7 @@ func (g *Generator) agrees(s *scenario.Scenario, path string, a scenario.Assignm
 	case table == "expect", table == "nemesis", strings.HasPrefix(a.Key, "guest.stalls"):
 		return true // a saved run has none; see excludes
 	case table == "client_faults":
-		namesClient := func(f fault.Fault) bool { return len(fault.ClientsOf(&f)) > 0 }
+		namesClient := func(f fault.Fault) bool { return len(f.NamedClients()) > 0 }
 		return a.Value != "false" || !slices.ContainsFunc(own, namesClient)
 	case table == "server": // random roles add to these tables
 		return !slices.ContainsFunc(g.template.Settings(), func(want scenario.Setting) bool {
@@ -107,7 +106,7 @@ func (g *Generator) agrees(s *scenario.Scenario, path string, a scenario.Assignm
 func resolved(s *scenario.Scenario) []byte {
 	s = s.Copy()
 	s.Cluster = s.Cluster.Of(*s.Seed)
-	client.DropExpectations(&s.Cluster.Client)
+	s.Cluster.Client.DropExpectations()
 	return s.TOML()
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/lab"
-	"raftkv/sim/internal/world/client"
 	"raftkv/sim/scenario"
 )
 
@@ -87,7 +86,7 @@ pool = [{name = "far", num_clients = 2, region = "eu", stop = "3s", arrivals = {
 	if r := new(lab.Lab).Run(frozen, 7, nil); r.Failure() != check.Sessions.String() || !isFrozen(frozen) {
 		t.Errorf("violation %+v, want one of sessions with any seed:\n%s", r.Violation, frozen.Short())
 	}
-	*client.RetryMax(&frozen.Cluster.Client) = frozen.Cluster.Client.Retry
+	frozen.Cluster.Client.RetryMax = frozen.Cluster.Client.Retry
 	if isFrozen(frozen) {
 		t.Error("a case with jitter counts as frozen")
 	}

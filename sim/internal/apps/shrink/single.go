@@ -21,7 +21,7 @@ func (h *shrinker) singleFault() (found bool) {
 			s := h.best.Scenario.Copy()
 			s.Cluster.Faults, s.Cluster.Network.Exceptions = []fault.Fault{timed}, nil
 			s.Cluster.Client.Script, s.Cluster.Client.Requests = nil, 0
-			*client.PlanOf(&s.Cluster.Client) = client.Plan{}
+			s.Cluster.Client.Plan = client.Plan{}
 			if h.try(s) {
 				return true
 			}

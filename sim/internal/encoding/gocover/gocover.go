@@ -53,15 +53,3 @@ func Register(blocks []Block) (source string) {
 	sources.Store(source, blocks)
 	return source
 }
-
-// A Holder holds a set, and has no exported fields or methods. The result of a run embeds one,
-// which keeps the set out of the public API.
-type Holder struct{ set Set }
-
-// Hold returns a holder of s.
-func Hold(s Set) Holder { return Holder{s} }
-
-func (h Holder) held() Set { return h.set }
-
-// Of returns the set of a value that embeds a [Holder]. It is zero if the run had no counters.
-func Of(result interface{ held() Set }) Set { return result.held() }

@@ -46,17 +46,3 @@ func (r *Recording) Play(sink record.Sink) {
 		}
 	}
 }
-
-// A Holder lets a public type embed a Recording without exporting it.
-type Holder struct{ recording *Recording }
-
-func (h *Holder) slot() **Recording { return &h.recording }
-
-type holder interface{ slot() **Recording }
-
-// Attach gives h an empty recording. A Lab fills it in its next run, if that is a run of whole
-// servers, and moves it to the Result.
-func Attach(h holder) { *h.slot() = new(Recording) }
-
-// Of returns the recording of h, or nil.
-func Of(h holder) *Recording { return *h.slot() }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
 )
 
@@ -56,7 +55,7 @@ func TestCrashKeepsRegionsOfPools(t *testing.T) {
 			t.Fatal(err)
 		}
 		n := &got.Cluster.Network
-		if !slices.Equal(n.Places, world.Places(&own.Cluster)) || len(n.Differences) > 0 != hasLinks {
+		if !slices.Equal(n.Places, own.Cluster.Places()) || len(n.Differences) > 0 != hasLinks {
 			t.Errorf("with %s clients in the pool:\n%s", clients, got.Short())
 		}
 	}

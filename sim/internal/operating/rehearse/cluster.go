@@ -7,7 +7,6 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/scenario"
 )
@@ -29,7 +28,7 @@ func isClusterKey(key string) bool {
 // keep the plan's values.
 func ClusterOf(s scenario.Resolved) (set []string) {
 	s.Scenario = s.Copy()
-	world.RemovePools(&s.Cluster)
+	s.Cluster.RemovePools()
 	var tables []string
 	changed := s.Changed()
 	for _, one := range s.Settings() {

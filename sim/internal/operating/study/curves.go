@@ -11,7 +11,6 @@ import (
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/world/client"
 )
 
 // loadAxis returns the index of the axis that varies the load, or -1. A rate takes precedence,
@@ -41,7 +40,7 @@ func (r *Report) loadKey(a Axis) string {
 		if row.Scenario == nil {
 			return false
 		}
-		pools := client.PlanOf(&row.Scenario.Cluster.Client).Pools
+		pools := row.Scenario.Cluster.Client.Plan.Pools
 		return i < len(pools) && !pools[i].Background && !pools[i].Preload
 	}
 	if !slices.ContainsFunc(r.Rows, isMeasured) {

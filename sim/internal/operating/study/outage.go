@@ -3,8 +3,6 @@ package study
 import (
 	"fmt"
 	"math"
-
-	"raftkv/sim/internal/world"
 )
 
 // No other metric need show an outage. A closed loop has one request per client in it, however long
@@ -46,7 +44,7 @@ func (r *Report) moreAvailable() int {
 // merely because its requests take time. That is its median latency, unless it has lost a leader.
 func (r *Report) ordinaryWait(other int) float64 {
 	wait := r.meanOf(r.choice, "p50")
-	if world.HasOpenLoop(&r.Rows[r.choice].Scenario.Cluster) {
+	if r.Rows[r.choice].Scenario.Cluster.HasOpenLoop() {
 		// In an open loop, the backlog of an outage can raise the median itself.
 		wait = min(wait, r.meanOf(other, "p50"))
 	}

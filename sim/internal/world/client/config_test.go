@@ -11,7 +11,7 @@ import (
 func TestFitOwnStore(t *testing.T) {
 	for deletes, deleteAs := range map[bool]record.Action{true: record.Clear, false: record.Write} {
 		var c Config
-		FitOwnStore(&c, operation.Set{operation.Write: true, operation.Get: true, operation.Clear: deletes})
+		c.FitOwnStore(operation.Set{operation.Write: true, operation.Get: true, operation.Clear: deletes})
 		for action, want := range map[record.Action]record.Action{
 			record.Put: record.Write, record.Write: record.Write, record.Get: record.Get, record.Delete: deleteAs,
 		} {

@@ -34,7 +34,7 @@ func IsOversized(key, value, expected string) bool {
 
 // encodeOversized encodes a request that package kv refuses to encode, as a client would that does
 // not know the limits. It replaces the empty fields at the end of a valid command.
-func encodeOversized(r *Request) string {
+func (r *Request) encodeOversized() string {
 	o := &r.Operation
 	fields := []string{o.Key}
 	if row := operation.Of(o.Action); row.HasExpected() {

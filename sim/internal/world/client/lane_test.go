@@ -411,13 +411,13 @@ func TestBurstsPostponeRequests(t *testing.T) {
 
 func TestBackoffCountsTheFailuresOfOneRequest(t *testing.T) {
 	config := retryConfig(2)
-	*client.RetryMax(config) = vtime.Minute
+	config.RetryMax = vtime.Minute
 	c := withSession(t, config)
 	for range 2 {
 		c.Begin()
 		for _, longest := range []vtime.Duration{vtime.Second, 2 * vtime.Second, 4 * vtime.Second} {
 			c.receive(record.Rejected)
-			if got := client.RetryDelay(&c.Client, c.Lane); got < longest/2 || got > longest {
+			if got := c.Client.RetryDelay(c.Lane); got < longest/2 || got > longest {
 				t.Errorf("attempt %d: the delay is %v, want %v to %v", c.Attempt(), got, longest/2, longest)
 			}
 			c.Retry()

@@ -203,17 +203,17 @@ func (d *Disk) hasDamagedWrites() bool {
 
 // IsDamaged reports whether the disk has lost data that it should hold, or has a write fault
 // pending.
-func (d *Disk) IsDamaged() bool { return d.writeFault != 0 || IsCorrupt(d) }
+func (d *Disk) IsDamaged() bool { return d.writeFault != 0 || d.IsCorrupt() }
 
 // IsCorrupt reports whether d has lost data that it should hold.
-func IsCorrupt(d *Disk) bool {
+func (d *Disk) IsCorrupt() bool {
 	return d.hasDamagedWrites() ||
 		d.boundaries.slots[0].isCorrupt() || d.boundaries.slots[1].isCorrupt()
 }
 
 // LacksEntries reports whether d records a loss of log entries that has not been repaired.
 // [Disk.Recover] replaces corrupt data with such a record, even if the server then fails to start.
-func LacksEntries(d *Disk) bool { return d.latest.hardState.Lacks != raft.Loss{} }
+func (d *Disk) LacksEntries() bool { return d.latest.hardState.Lacks != raft.Loss{} }
 
 // Wipe erases everything on the disk, including both boundaries.
 func (d *Disk) Wipe() {

@@ -33,10 +33,6 @@ type Caller struct {
 	MixedLimits bool
 }
 
-// CallerOf returns the caller settings in c. It is not a field or a method, because those of
-// [Config] are part of the public API through scenario.Scenario.
-func CallerOf(c *Config) *Caller { return &c.caller }
-
 // NotifyFalseUnreachable reports that server id is down, whether or not it is. To the protocol, a
 // late or repeated report is the same as a false one.
 func (s *Server) NotifyFalseUnreachable(id raft.ServerID) {
@@ -64,7 +60,7 @@ func (s *Server) ExpireEarly(timer raft.Timer) {
 // writeInitialSnapshot prepares the empty disk of a server that is not running, and returns its
 // contents. It returns nil if the disk stays empty; see [Caller].InitialSnapshot.
 func (s *Server) writeInitialSnapshot(founders raft.Membership) *raft.Durable {
-	last := s.config.caller.InitialSnapshot
+	last := s.config.Caller.InitialSnapshot
 	if last.Index == 0 || founders == (raft.Membership{}) {
 		return nil
 	}
@@ -84,7 +80,7 @@ func (s *Server) writeInitialSnapshot(founders raft.Membership) *raft.Durable {
 
 // snapshotDelay returns how many entries to add to the interval after the snapshot at an index.
 func (s *Server) snapshotDelay(after raft.Index) raft.Index {
-	if !s.config.caller.StaggeredSnapshots {
+	if !s.config.Caller.StaggeredSnapshots {
 		return 0
 	}
 	bits := s.timers.stream.Draw(uint64(after)+1, random.SnapshotDelay)
@@ -93,7 +89,7 @@ func (s *Server) snapshotDelay(after raft.Index) raft.Index {
 
 // skipsCompaction reports whether the disk ignores the request to delete the log through an index.
 func (s *Server) skipsCompaction(through raft.Index) bool {
-	rate := s.config.caller.SkipCompaction
+	rate := s.config.Caller.SkipCompaction
 	return rate != 0 && rate.Hit(s.timers.stream.Draw(uint64(through), random.SkipCompaction))
 }
 
@@ -101,7 +97,7 @@ func (s *Server) skipsCompaction(through raft.Index) bool {
 // starts with a byte that identifies the incarnation, and has that byte XORed into all the others.
 // Chunks of two such encodings do not form a snapshot of the same state.
 func (s *Server) encodeStore(buf []byte) []byte {
-	if !s.config.caller.DistinctSnapshots {
+	if !s.config.Caller.DistinctSnapshots {
 		return s.store.AppendSnapshot(buf)
 	}
 	mask := byte(s.id) + byte(s.boots)*(raft.MaxServers+1)
@@ -112,7 +108,7 @@ func (s *Server) encodeStore(buf []byte) []byte {
 
 // decodeStore replaces the contents of the store with the result of encodeStore on any server.
 func (s *Server) decodeStore(data string) error {
-	if s.config.caller.DistinctSnapshots && data != "" {
+	if s.config.Caller.DistinctSnapshots && data != "" {
 		plain := []byte(data[1:])
 		xor(plain, data[0])
 		data = string(plain)

@@ -47,7 +47,7 @@ func (s *Server) ForceNewCluster(term raft.Term, command string, founders raft.M
 	if s.disk.Persistence().Index == 0 {
 		s.writeInitialSnapshot(founders)
 	}
-	term = max(term, recovered.Snapshot.Term+1, s.config.caller.InitialSnapshot.Term+1)
+	term = max(term, recovered.Snapshot.Term+1, s.config.Caller.InitialSnapshot.Term+1)
 	hard := recovered.HardState // keeps any field that a user has added
 	hard.CurrentTerm, hard.VotedFor, hard.Lacks = term, raft.None, raft.Loss{}
 	out := raft.Output{

@@ -14,14 +14,11 @@ const (
 	HoldsClients                       // it waits to apply or truncate each entry, as etcd does
 )
 
-// DeposedOf returns the behavior that c selects. Like [CallerOf], it is not a field or a method.
-func DeposedOf(c *Config) *Deposed { return &c.deposed }
-
 // releaseClients is called when a leader steps down with the given commit index. It abandons the
 // later proposals, so that their clients retry elsewhere, and returns their number. A client that
 // does not retry keeps waiting, because this server is its only way to learn the outcome.
 func (s *Server) releaseClients(commit raft.Index) (count uint32) {
-	holds := s.config.deposed == HoldsClients || s.config.deposed == 0 && s.traits.holdsClients
+	holds := s.config.Deposed == HoldsClients || s.config.Deposed == 0 && s.traits.holdsClients
 	if holds || s.halted { // no client retries during manual stepping
 		return 0
 	}
