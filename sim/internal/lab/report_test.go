@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/testutil/golden"
-
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/record"
 )
 
 // TestVerdict_ListsViolationsByCategory checks which violations a verdict describes, and that it
@@ -132,5 +132,24 @@ func TestVerdict_ListsClientVisibleViolationOnce(t *testing.T) {
 	}
 	if n := strings.Count(strings.Join(strings.Fields(text.String()), " "), "no order explains it"); n != 1 {
 		t.Errorf("the verdict lists the violation %d times, want 1:\n%s", n, text.String())
+	}
+}
+
+func TestVerdict_CountsRetries(t *testing.T) {
+	for text, hasRetries := range map[string]bool{
+		"workload.retry = '10ms'":                         false,
+		"workload = {retry = '10ms', route = 'discover'}": true,
+	} {
+		retries := 0
+		r := new(Lab).Run(parse(t, "retries", text), 1, func(r *record.Record) {
+			if r.Kind == record.Retried {
+				retries++
+			}
+		})
+		b := verdictWriter{width: 100}
+		r.writeRequests(&b)
+		if (retries > 0) != hasRetries || strings.Contains(b.String(), fmt.Sprintf("; %d ", retries)) != hasRetries {
+			t.Errorf("%s: got %d retries and the entry %q", text, retries, b.String())
+		}
 	}
 }

@@ -1,8 +1,10 @@
-package lab
+package hint_test
 
 import (
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/lab"
 )
 
 func TestUnsentScriptHint(t *testing.T) {
@@ -23,7 +25,7 @@ func TestUnsentScriptHint(t *testing.T) {
 		{"", `{at = "9s", client = "c2", get = "x"}`, []string{"script[1]", "not due"}},
 		{"max_events = 200", get, []string{"script[1]", "cut short"}},
 	} {
-		var l Lab
+		var l lab.Lab
 		r := l.Run(parse(t, "unsent", "num_nodes = 3\nduration = '5s'\n"+test.settings+
 			"\nworkload.script = [{at = '500ms', client = 'c1', get = 'x'}, "+test.requests+"]"), 1, nil)
 		hint := ""

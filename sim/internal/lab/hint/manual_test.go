@@ -1,0 +1,22 @@
+package hint
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"testing"
+
+	_ "raftkv/sim/internal/testutil/golden" // defines -update
+)
+
+func TestManualListsEveryRemark(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/runs.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range remarks {
+		if row := fmt.Sprintf("\n\\| `%s` .* %d%% \\|\n", m.kind, m.percent); !regexp.MustCompile(row).Match(page) {
+			t.Errorf("runs.md lacks %q with a share of %d%%", m.kind, m.percent)
+		}
+	}
+}
