@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
