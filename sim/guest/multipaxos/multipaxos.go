@@ -14,6 +14,7 @@
 //	acceptor.go    promises, accepted values, and persistent state
 //	leader.go      phase 1: prepare, promise, and the values that a new leader must adopt
 //	propose.go     phase 2: accept, accepted, and when a value is chosen
+//	window.go      flow control: how many bytes may be in flight to an acceptor
 //	replica.go     learning the chosen values
 //	snapshot.go    snapshots and compaction
 //	stable.go      leader stability: pre-vote, check quorum, and leadership transfer

@@ -85,9 +85,9 @@ func TestLeader_LimitsBytesInFlight(t *testing.T) {
 	const requests = 10
 	for _, test := range []struct{ size, want int }{
 		{100, requests},
-		{windowBytes / 4, 4},
-		{windowBytes/4 - 1, 5}, // the last value may exceed the limit
-		{2 * windowBytes, 1},
+		{windowMin / 4, 4},
+		{windowMin/4 - 1, 5}, // the last value may exceed the limit
+		{2 * windowMin, 1},
 	} {
 		c := newCluster(3)
 		c.elect(1)
@@ -119,17 +119,33 @@ func TestLeader_DoesNotResendToSlowAcceptor(t *testing.T) {
 	c.elect(1)
 	c.settle()
 	for range 3 {
-		c.request(1, strings.Repeat("x", windowBytes))
+		c.request(1, strings.Repeat("x", windowMin))
 	}
-	for window := range 3 {
+	for window, want := range []int{1, 2, 0} { // each value is sent once
 		for range 4 {
 			c.heartbeat(1)
 		}
-		if got := c.valuesInFlight(3); got != 1 {
-			t.Fatalf("window %d: got %d values in flight, want 1", window, got)
+		if got := c.valuesInFlight(3); got != want {
+			t.Fatalf("window %d: got %d values in flight, want %d", window, got, want)
 		}
 		c.deliverLink(1, 3)
 		c.sync(c.hosts[3])
 		c.deliverLink(3, 1)
+	}
+}
+
+func TestLeader_CountsResponsesThatOvertakeOthers(t *testing.T) {
+	c := newCluster(3)
+	c.elect(1)
+	c.settle()
+	for range 3 {
+		c.request(1, "put x")
+	}
+	c.deliverLink(1, 3)
+	c.sync(c.hosts[3])
+	slices.Reverse(c.inFlight)
+	c.deliverLink(3, 1)
+	if p := c.hosts[1].progress[3]; p.accepted != 4 || p.window.inFlight != 0 {
+		t.Errorf("got slots through %d accepted and %d bytes in flight, want 4 and 0", p.accepted, p.window.inFlight)
 	}
 }

@@ -21,3 +21,11 @@ func TestSlowLink_IsNotFlooded(t *testing.T) {
 	trial.Set("protocol=multipaxos", "expect.max_unavailable=2s", "expect.min_answered_ratio=1.0").
 		Run(t, trial.Seeds(1, 5), "testdata/far-behind.toml")
 }
+
+// TestFastLink_IsNotThrottled checks that a request takes only its four hops and an fsync, on a long
+// link and on one that reorders responses.
+func TestFastLink_IsNotThrottled(t *testing.T) {
+	trial.Run(t, trial.Seeds(1, 5), "paxos-wan")
+	trial.Set("num_nodes=5", "num_clients=50", "workload.value_size=1000", "workload.requests_per_client=30",
+		"network.latency=1ms..10ms", "expect.max_cost={p50='26ms',p99='40ms'}").Run(t, trial.Seeds(1, 5), "paxos-wan")
+}
