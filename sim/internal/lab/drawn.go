@@ -2,6 +2,7 @@ package lab
 
 import (
 	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/scenario"
 )
 
@@ -31,6 +32,9 @@ func (l *Lab) Waited(w world.Waits) world.Waits {
 	}
 	return w
 }
+
+// BoundFault returns the i-th fault of l's last run, with the servers that it chose for its roles.
+func BoundFault(l *Lab, i int) fault.Fault { return l.world.Fault(i) }
 
 // UsedSeed reports whether a random draw may have affected l's last run, which was of s.
 func UsedSeed(l *Lab, s *scenario.Scenario) bool {

@@ -56,7 +56,7 @@ func isRandomFault(f fault.Fault) bool {
 	case fault.Random, fault.Follower, fault.Candidate:
 		return true
 	}
-	return varies(&f.By) || isUncertain(&f.Rate)
+	return f.Roles().Followers > 0 || varies(&f.By) || isUncertain(&f.Rate)
 }
 
 // hasRandomServers reports whether servers may use the stream of their timers.
