@@ -60,7 +60,7 @@ func TestRoles_RunEqualsThatWithNames(t *testing.T) {
 	s := parse(t, "f", fiveWithLoad+`nemesis = {every = "300ms", kinds = {duplicate = 1}}`+"\n"+
 		`duration = "3s"`+"\n"+faults(fault+`"200ms"`, fault+`"1200ms"`))
 	var followers raft.ServerSet
-	for seed := range uint64(12) {
+	for seed := range uint64(40) {
 		var l Lab
 		saved := parse(t, "f", string(l.Drawn(s, seed).Short()))
 		leader, leaders := raft.None, []raft.ServerID(nil)
