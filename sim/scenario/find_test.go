@@ -2,7 +2,9 @@ package scenario_test
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
+	"testing/fstest"
 
 	"raftkv/sim/scenario"
 )
@@ -38,5 +40,37 @@ func TestFind(t *testing.T) {
 	}
 	if got := servers("default"); got != 3 {
 		t.Errorf("the file has %d servers, want its 3", got)
+	}
+}
+
+func TestFind_OwnFileInCheckout(t *testing.T) {
+	checkout := t.TempDir()
+	err := os.CopyFS(checkout, fstest.MapFS{
+		"scenarios/scenarios.go":      {},
+		"scenarios/mine.toml":         {Data: []byte("num_nodes = 3")},
+		"scenarios/default.toml":      {Data: []byte("num_nodes = 4")},
+		"scenarios/studies/deep.toml": {Data: []byte("num_nodes = 7")},
+		"raft/raft.go":                {},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{".", "raft"} {
+		t.Chdir(filepath.Join(checkout, dir))
+		for name, want := range map[string]int{
+			"mine": 3, "scenarios/mine.toml": 3, "deep": 7, "studies/deep": 7, "default": 5,
+		} {
+			if s, err := scenario.Find(name); err != nil {
+				t.Errorf("%s in %s: %v", name, dir, err)
+			} else if s.Cluster.Servers != want {
+				t.Errorf("%s in %s: got %d servers, want %d", name, dir, s.Cluster.Servers, want)
+			}
+		}
+	}
+	if err := os.Remove("../scenarios/scenarios.go"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := scenario.Find("mine"); err == nil {
+		t.Error("mine is found outside a checkout")
 	}
 }
