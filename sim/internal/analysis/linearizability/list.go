@@ -129,7 +129,8 @@ func (l *list) checkTokens(r listRequest) *KeyVerdict {
 		switch {
 		case source == nil || source.Invoked > r.Returned:
 			return l.verdict(r, ListVerdict{Unsent, token, nil},
-				"with %s, although no append of it was sent and accepted", quote(token))
+				"with %s, although no append of it was sent and accepted%s", quote(token),
+				l.failedAppend(r, token))
 		case isSeen[token]:
 			return l.verdict(r, ListVerdict{Repeated, token, source},
 				"with %s twice, although only %s added it", quote(token), l.name(source))
@@ -193,6 +194,17 @@ func (l *list) checkAppends(r listRequest) *KeyVerdict {
 			"without %s, although %s had succeeded", quote(a.tokens[0]), l.name(a.Operation))
 	}
 	return nil
+}
+
+// failedAppend returns a clause that names a rejected append of a token that r has read, or "".
+func (l *list) failedAppend(r listRequest, token string) string {
+	for _, o := range l.requestsFor(r.Key) {
+		if o.Outcome.NotDone() && o.Invoked < r.Returned &&
+			slices.Equal(l.Tokens(o.Value), []string{token}) {
+			return "; " + l.name(o) + " failed"
+		}
+	}
+	return ""
 }
 
 // verdict returns the verdict on r. The format describes the list that r has returned.
