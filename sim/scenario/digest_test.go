@@ -26,7 +26,8 @@ link = {from = "n1", to = "n2"}
 nth = 1
 do = "drop"
 `, 0xeb645de98e3806da},
-		{"defaults that not all files have", `[workload]
+		{"defaults that not all files have", `simulation_version = 21
+[workload]
 arrivals = {dist = "poisson", rate = 50}
 [[fault]]
 at = "1s"

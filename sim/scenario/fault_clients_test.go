@@ -80,7 +80,8 @@ func TestWarningsOfWhatCannotApply(t *testing.T) {
 		"expect.max_change_time = '1s'":                                         1,
 		"expect.max_change_time = '1s'\nfault = [{at = '1s', do = 'add_node'}]": 0,
 
-		late:                       1,
+		late:                       0,
+		late + "duration = '1m'":   1,
 		late + "duration = '100s'": 0,
 		late + "fault = [{at = '70s', do = 'heal'}]": 0,
 		scenario.VersionLine() + late:                0,

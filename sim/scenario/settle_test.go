@@ -17,10 +17,10 @@ fault = [
   {at = "3s", do = "force_new_cluster", node = "n4"},
 ]
 workload = {requests_per_client = 60, think_time = "100ms", route = "discover", retry = "50ms"}`
-	for settle, want := range map[string]int{"36s": 1, "1m": 1, "2m": 0} {
+	for _, settle := range []string{"36s", "1m", "2m"} {
 		s, err := scenario.Read(scenario.Input{Data: fmt.Appendf(nil, file, settle)})
-		if err != nil || len(toml.WarningsOf(s)) != want {
-			t.Errorf("%s: error %v and warnings %v, want %d", settle, err, toml.WarningsOf(s), want)
+		if err != nil || len(toml.WarningsOf(s)) > 0 {
+			t.Errorf("%s: error %v and warnings %v, want none", settle, err, toml.WarningsOf(s))
 		}
 	}
 	if _, err := scenario.Read(scenario.Input{Data: fmt.Appendf(nil, file, "30s")}); err == nil {

@@ -151,7 +151,9 @@ func TestMinAnsweredRatioCountsDueRequestsOfOpenLoops(t *testing.T) {
 // TestEstimatedRequestsDoNotExcuseLiveness has loads whose estimate is far too high, because the
 // disks and not the network limit them.
 func TestEstimatedRequestsDoNotExcuseLiveness(t *testing.T) {
-	for _, load := range []string{"workload.stop=1s", `workload.pool=[{name="p",num_clients=3,stop="1s"}]`} {
+	for _, load := range []string{
+		"workload.stop=1s", `workload={requests_per_client=5,pool=[{name="p",num_clients=3,stop="1s"}]}`,
+	} {
 		s := figureCase(t, "default", load, "network.latency=1us", "storage.fsync=10ms", "raft.batch_max=1",
 			`fault=[{at="2s",do="crash",node="leader"}]`)
 		if s.Cluster.Excuse().Why == "" {

@@ -91,7 +91,8 @@ func TestVerdict_AccountsForEveryRequest(t *testing.T) {
 // TestExpect_MessageGivesExpectedAndActualValue checks that the message for an unmet expectation
 // gives both the expected and the actual value.
 func TestExpect_MessageGivesExpectedAndActualValue(t *testing.T) {
-	const crash = "[[fault]]\nat = \"50ms\"\ndo = \"crash\"\nnode = \"leader\"\nfor = \"1s\"\n[expect]\n"
+	const crash = "workload.requests_per_client = 5\n" +
+		"[[fault]]\nat = \"50ms\"\ndo = \"crash\"\nnode = \"leader\"\nfor = \"1s\"\n[expect]\n"
 	for _, test := range []struct{ text, key, values string }{
 		{crash + "min_answered_ratio = 1.0", "expect.min_answered_ratio", "ANSWERED 15"},
 		{crash + "min_answered_ratio = 0.999", "expect.min_answered_ratio", "99.9 ANSWERED 15"},

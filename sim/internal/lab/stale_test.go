@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
 
@@ -104,13 +104,11 @@ func TestStaleReadsMaySearchForAHealedServer(t *testing.T) {
 		fault = [{at = "1s", do = "power_loss", nodes = ["n4", "n5"]}]
 		raft.reads = "stale"
 		workload = {retry = "50ms", timeout = "10s", think_time = "100ms", requests_per_client = 20}`)
-	if r := new(Lab).Run(s, 82, nil); r.Status != Pass || r.Simulated < 50*vtime.Second {
-		t.Errorf("got %v after %v, want a pass after at least five timeouts", r.Status, r.Simulated)
-	}
-}
-
-func TestStaleReads_ShortSettleOnlyWarns(t *testing.T) {
-	if got := toml.WarningsOf(figureCase(t, "default", "raft.reads=stale", "settle=20s")); len(got) != 1 {
-		t.Errorf("got %v, want one warning", got)
+	for _, settle := range []vtime.Duration{world.AutoSettle, 20 * vtime.Second} { // too short
+		s.Cluster.Settle = settle
+		if r := new(Lab).Run(s, 82, nil); r.Status != Pass || r.Simulated < 50*vtime.Second {
+			t.Errorf("settle %v: got %v after %v, want a pass after at least five timeouts",
+				settle, r.Status, r.Simulated)
+		}
 	}
 }
