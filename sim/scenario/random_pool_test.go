@@ -11,7 +11,7 @@ import (
 )
 
 func (w *fileBuilder) instant(key string) vtime.Time {
-	at := w.duration(key, 1)
+	at := min(w.duration(key, 1), max(1, w.want.Cluster.Duration-1)) // a later one would extend the run
 	w.line("%s = %q", key, at)
 	return vtime.Time(at)
 }
