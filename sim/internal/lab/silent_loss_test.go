@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/vtime"
 )
 
 const unrestricted = "storage.unrestricted = true\n"
@@ -105,6 +106,67 @@ func TestSoleVoter_ViolatesSafetyAfterLosingSyncedWrites(t *testing.T) {
 		for seed := range uint64(10) {
 			if r := new(Lab).Run(s, seed, nil); r.Status != Pass {
 				t.Errorf("%s, seed %d: got %v, want a violation of %s", test.keys, seed, r.Status, test.check)
+			}
+		}
+	}
+}
+
+// In each run, n2 restarts after false syncs that lose nothing. The later reinstall must fail.
+func TestSilentLoss_NeedsALostWrite(t *testing.T) {
+	const text = unrestricted + `storage.lie_sync = 1
+		num_nodes = 3
+		workload = {think_time = "100ms", stop = "3s"}
+		fault = [
+			{at = "500ms", do = "crash", node = "n2", for = "100ms"},
+			{at = "2s", do = "reinstall", nodes = ["n1", "n2", "n3"]},
+		]
+		`
+	for _, keys := range []string{
+		"storage.lose_unsynced = false",
+		"storage.lose_unsynced = false\nprotocol = 'multipaxos'",
+	} {
+		for seed := range uint64(5) {
+			if r := new(Lab).Run(parse(t, "kept", text+keys), seed, nil); r.Status != Violated || len(r.Excused) > 0 {
+				t.Errorf("%s, seed %d: got %v with the excuses %v, want a violation", keys, seed, r.Status, r.Excused)
+			}
+		}
+	}
+}
+
+// A crash may spare the writes of a false sync. The restart then excuses nothing.
+func TestSilentLoss_IsNotExcusedIfTheWriteSurvives(t *testing.T) {
+	s := parse(t, "torn", unrestricted+`storage.lie_sync = 0.5
+		storage.reorder = 1
+		num_nodes = 3
+		workload = {think_time = "100ms", stop = "3s"}
+		fault = [
+			{at = "500ms", do = "crash", node = "n2", for = "100ms"},
+			{at = "2s", do = "reinstall", nodes = ["n1", "n2", "n3"]},
+		]`)
+	const reinstall = vtime.Time(2 * vtime.Second)
+	for seed := range uint64(60) {
+		r := new(Lab).Run(s, seed, nil)
+		hasLoss := len(r.Excused) > 0 && r.Excused[0].At < reinstall
+		if hasLoss != (r.Status == Pass) {
+			t.Errorf("seed %d: got %v with the excuses %v, want a pass only after a loss", seed, r.Status, r.Excused)
+		}
+	}
+}
+
+// Nothing is synced after the backup, so restoring it loses only the writes of false syncs.
+func TestSilentLoss_IsExcusedAfterAHarmlessRevert(t *testing.T) {
+	const text = unrestricted + `num_nodes = 3
+		workload = {think_time = "100ms", stop = "2s"}
+		fault = [
+			{at = "400ms", do = "crash", node = "n2", for = "400ms"},
+			{at = "500ms", do = "revert_disk", node = "n2", for = "100ms"},
+		]
+		storage.lie_sync = `
+	for lieSync, isLost := range map[string]bool{"0": false, "1": true} {
+		for seed := range uint64(5) {
+			r := new(Lab).Run(parse(t, "harmless", text+lieSync), seed, nil)
+			if r.Status != Pass || (len(r.Excused) > 0) != isLost {
+				t.Errorf("lie_sync = %s, seed %d: got %v with the excuses %v", lieSync, seed, r.Status, r.Excused)
 			}
 		}
 	}
