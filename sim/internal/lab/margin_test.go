@@ -152,3 +152,34 @@ func TestTolerance_NamesAFollowerThatIsBehind(t *testing.T) {
 		}
 	}
 }
+
+func TestMinMargin_IsUnmetWhileADeafLeaderPreventsAnElection(t *testing.T) {
+	const text = `num_nodes = 5
+		raft.first_leader = "n1"
+		workload = {stop = "4s", think_time = "50ms"}
+		expect.min_margin = 1
+		`
+	for _, test := range []struct {
+		link, checkQuorum string
+		want              Status
+	}{
+		{`{from = "n%d", to = "n1"}`, "false", Unmet},
+		{`{from = "n%d", to = "n1"}`, "true", Pass},
+		{`{from = "n1", to = "n%d"}`, "false", Pass},
+	} {
+		keys := "raft.check_quorum = " + test.checkQuorum + "\nfault = ["
+		for id := 2; id <= 5; id++ {
+			keys += fmt.Sprintf(`{at = "1s", do = "cut", for = "2s", link = `+test.link+"},", id)
+		}
+		for seed := range uint64(5) {
+			r := new(Lab).Run(parse(t, "deaf", text+keys+"]"), seed, nil)
+			var lost vtime.Duration
+			for from, to := range r.Numbers.Margins.At(-1, MeasuredUntil(&r)) {
+				lost += to.Sub(from)
+			}
+			if r.Status != test.want || (lost == 2*vtime.Second) != (test.want == Unmet) {
+				t.Errorf("%+v, seed %d: got %v, without a quorum for %v", test, seed, r.Status, lost)
+			}
+		}
+	}
+}

@@ -21,6 +21,12 @@ func TestMargin(t *testing.T) {
 			}
 		}
 		servers := w.track()
+		if deaf := servers.DeafLeader(); deaf != raft.None {
+			if got, _ := servers.Margin(); got != -1 || w.canElect(w.listeners(deaf)) {
+				t.Fatalf("%+v\nhas the deaf leader %v and a margin of %d", w, deaf, got)
+			}
+			return
+		}
 		if got, _ := servers.Margin(); got != smallest-1 {
 			t.Fatalf("%+v\nhas a margin of %d, want %d", w, got, smallest-1)
 		}
@@ -145,6 +151,17 @@ func (w *clusterModel) canElect(stopped raft.ServerSet) bool {
 		}
 	}
 	return false
+}
+
+// listeners returns a leader and the members that receive its heartbeats.
+func (w *clusterModel) listeners(leader raft.ServerID) raft.ServerSet {
+	all := w.configurations[w.servers[leader-1].configuration].Members()
+	for link := range w.cut {
+		if link[0] == leader {
+			all = all.Without(link[1])
+		}
+	}
+	return all.With(leader)
 }
 
 // track returns a Servers that has observed records leading to the state w.

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
@@ -31,9 +32,14 @@ func (s *Printer) printMargin() {
 		m.lagSince = s.now + 1
 	}
 	m.stale = m.lagSince != 0 && s.now+1 < m.lagSince.Add(s.options.LagGrace)
-	if m.stale {
-		now = soon // ignore lagging servers during the grace period
-	} else if m.lagSince != 0 {
+	deaf := s.cluster.DeafLeader()
+	switch {
+	case m.stale:
+		now = soon // ignore lagging servers and a deaf leader during the grace period
+	case m.lagSince == 0:
+	case deaf != raft.None:
+		why = ": " + deaf.String() + " cannot commit, but its heartbeats prevent an election"
+	default:
 		why = " until " + names(s.cluster.Lagging()) + pick(s.cluster.Lagging().Len() == 1,
 			" catches up", " catch up")
 	}
