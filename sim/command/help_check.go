@@ -40,7 +40,7 @@ names each ignored process and its values of :f.
 
 The exit code is 0 if the history is linearizable, 1 if it is not, and 2 if the input is not a valid
 history. It is 3 (inconclusive) if there are too many orders to try, if the history lacks earlier
-requests, if requests are left out, or if some have no model and all the others are writes.
+requests, if requests are left out, or if an operation without a model has completed with :ok.
 
 Each key is checked separately, so 1,000 keys with 100 requests each are fast, while the same
 requests on one key may be inconclusive. Unique values in writes help to detect more violations.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/edn"
-	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
@@ -25,6 +24,8 @@ type Count struct {
 	Sent, Succeeded int
 	Unchecked       int // the number of those that have no model, or are left out
 	LeftOut         int // the number of those that have a model, but whose key is no longer checked
+
+	hasUnknownResult bool // one without a model has succeeded
 }
 
 // limitKeys sets the limit of each key.
@@ -106,6 +107,7 @@ func (h *History) admit(c *jepsenCall, key string, k *keyUse) {
 	}
 	if !c.hasModel() {
 		n.Unchecked++
+		n.hasUnknownResult = n.hasUnknownResult || c.succeeded
 		return
 	}
 	if k.isBeyond(c.op.Invoked) || c.succeeded && k.isBeyond(c.op.Returned) {
@@ -155,16 +157,10 @@ func (h *History) Total() (sum Count) {
 	return sum
 }
 
-// lacksReads reports whether an operation without a model has succeeded, and no response that is
-// checked depends on the state of its key. That operation is then probably the history's read.
-func (h *History) lacksReads() bool {
-	isUnmodeled := func(n Count) bool { return n.Unchecked > n.LeftOut && n.Succeeded > 0 }
-	showsState := func(o record.Operation) bool {
-		row := operation.Of(o.Action)
-		return o.Outcome.Answered() && !row.IsBlind() && row.Effect != operation.Extends
-	}
-	return slices.ContainsFunc(h.Counts, isUnmodeled) &&
-		!slices.ContainsFunc(h.Requests, showsState)
+// hasUnknownResult reports whether an operation without a model has succeeded. Its result may be
+// one that no linearization explains.
+func (h *History) hasUnknownResult() bool {
+	return slices.ContainsFunc(h.Counts, func(n Count) bool { return n.hasUnknownResult })
 }
 
 // Unchecked describes the operations that are not checked, or returns "" if there are none.
