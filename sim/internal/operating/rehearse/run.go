@@ -7,6 +7,7 @@ import (
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -38,7 +39,7 @@ const minTrials = 8
 
 // Run first surveys the plan with all seeds to find the outages. It then measures their lengths by
 // running the trials, one seed at a time, starting with the predicted outages. If o.Stop is closed,
-// Run stops early and discards the results of an unfinished seed, unless that seed is the first.
+// Run stops early. It keeps only the violations of an unfinished seed, unless that is the first.
 func (r *Rehearsal) Run(seeds campaign.Seeds, o campaign.Options) error {
 	if seeds.Count() == 0 {
 		seeds = r.defaultSeeds()
@@ -64,17 +65,38 @@ func (r *Rehearsal) Run(seeds campaign.Seeds, o campaign.Options) error {
 			return err
 		}
 		r.incomplete = r.incomplete || len(outcomes) < len(r.trials)
-		if r.incomplete && r.tried > 0 {
+		isDiscarded := r.incomplete && r.tried > 0
+		for i, result := range outcomes {
+			if !isDiscarded || result.violation != "" {
+				r.addOutcome(i, result)
+			}
+		}
+		if isDiscarded {
 			break
 		}
-		for i := range outcomes {
-			if outcomes[i].isWorse(&r.worst[i]) {
-				r.worst[i] = outcomes[i]
-			}
-			r.worst[i].done = true
+	}
+	r.addSurveyFailure()
+	return nil
+}
+
+// addOutcome adds the outcome of one run of the trial at the given index.
+func (r *Rehearsal) addOutcome(trial int, o outcome) {
+	worst := &r.worst[trial]
+	isCutShort := worst.isCutShort || o.isCutShort
+	if o.isWorse(worst) {
+		*worst = o
+	}
+	worst.done, worst.isCutShort = true, isCutShort
+}
+
+// addSurveyFailure reports the violation of a survey if no trial has one. A survey may outlast the
+// trials, and its seed may have none.
+func (r *Rehearsal) addSurveyFailure() {
+	for _, w := range r.surveys {
+		if w.failure.violation != "" && r.Status() != lab.Violated {
+			r.addOutcome(r.cell(len(r.steps), noVictim), w.failure)
 		}
 	}
-	return nil
 }
 
 // surveyAll surveys the plan with each seed.
