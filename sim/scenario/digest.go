@@ -20,6 +20,9 @@ func (s *Scenario) Digest() uint64 {
 	world := Scenario{Cluster: s.Cluster}
 	world.Cluster.Client.DropExpectations()
 	world.Cluster.Client.Outlasts = s.Cluster.OutlastsFaults() // otherwise "auto" means 5
+
+	// Earlier releases always dropped the backlog, without a key.
+	world.Cluster.DropsBacklog = false
 	if s.impliedSilence {
 		// The release that saved the run had no silent_crashes key.
 		world.Cluster.Network.SilentCrashes = false

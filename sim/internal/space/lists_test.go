@@ -12,7 +12,7 @@ import (
 
 func TestEveryWorkloadKeyIsOverriddenOrObeyedByAScript(t *testing.T) {
 	obeyed := strings.Fields("timeout retry retry_max give_up sessions sequence_base route " +
-		"lanes_max after_heal preload random_others")
+		"lanes_max finish_backlog after_heal preload random_others")
 	for name := range schemakeys.All() {
 		key, isOfWorkload := strings.CutPrefix(name, "workload.")
 		isKnown := slices.Contains(obeyed, key) || slices.Contains(space.OverriddenBy("workload.script"), name)

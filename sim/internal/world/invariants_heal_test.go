@@ -39,7 +39,9 @@ func (w *simChecker) observeHealed(r *record.Record) {
 	case record.Healed:
 		minority := !h.changed && r.Servers.Len() <= w.config.Servers/2
 		isExtension := r.Ending == record.Settled && r.At.Sub(0) < w.config.Duration
-		if h.Kind != 0 || r.At.Sub(0) != w.config.Duration && !isExtension || r.Servers == 0 || minority {
+		hasDrained := r.At.Sub(0) > w.config.Duration && w.config.HasOpenLoop() && !w.config.DropsBacklog
+		isOnTime := r.At.Sub(0) == w.config.Duration || isExtension || hasDrained
+		if h.Kind != 0 || !isOnTime || r.Servers == 0 || minority {
 			w.fail(r, "second phase began twice, at the wrong time, or for a minority")
 		}
 		h.Record = *r

@@ -151,7 +151,7 @@ var bindings = map[string]func(*run) bool{
 // unconditional lists the other keys of these tables. Nothing can override them.
 const unconditional = "workload.timeout workload.retry workload.give_up workload.sequence_base workload.lanes_max " +
 	"workload.sessions workload.after_heal workload.preload workload.random_others " +
-	"workload.retry_max nemesis.every nemesis.lasts nemesis.swarm"
+	"workload.finish_backlog workload.retry_max nemesis.every nemesis.lasts nemesis.swarm"
 
 func TestSettingsBindRequestsAndFaults(t *testing.T) {
 	known := strings.Join(slices.Collect(maps.Keys(bindings)), " ") + " " + unconditional
