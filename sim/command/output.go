@@ -6,11 +6,12 @@ import (
 	"io"
 
 	"raftkv/sim/internal/apps/results"
+	"raftkv/sim/internal/text"
 )
 
 // try checks that the output file named by a flag is writable and that writing it would not
-// overwrite an unrelated file. Commands call it before they start their work. If the check fails,
-// try returns an error and its exit code.
+// overwrite an unrelated or edited file. Commands call it before they start their work. If the
+// check fails, try returns an error and its exit code.
 func try(flag, path string, kind results.Kind) (code int, err error) {
 	if path == "" || path == "-" {
 		return exitPass, nil
@@ -25,7 +26,7 @@ func try(flag, path string, kind results.Kind) (code int, err error) {
 	return code, err
 }
 
-// isRefusal reports whether err is a refusal to overwrite an unrelated file.
+// isRefusal reports whether err is a refusal to overwrite a file.
 func isRefusal(err error) bool { return errors.As(err, new(*results.OverwriteError)) }
 
 // create calls write on the output file named by a flag, or on stdout if path is "" or "-".
@@ -35,7 +36,15 @@ func (sh *shell) create(
 	if path == "" || path == "-" {
 		return write(sh.stdout)
 	}
-	if err := results.Create(path, kind, write); err != nil {
+	backup, err := kind.BackUp(path)
+	if err == nil && backup != "" {
+		sh.tell("sim: %s has no checksum and may have been edited; kept a copy as %s",
+			text.ShellQuote(path), text.ShellQuote(backup))
+	}
+	if err == nil {
+		err = results.Create(path, kind, write)
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", flag, err)
 	}
 	return nil
