@@ -21,6 +21,8 @@ type cells struct {
 	unit   vtime.Duration // unit of bare numbers; 0 if unknown
 	// semicolons is set if the column separator is a semicolon, which suggests decimal commas.
 	semicolons bool
+	label      string // the word before the durations, such as "time" in time=1ms
+	roundTrips bool   // the file is the output of ping
 	errs       []Problem
 }
 

@@ -1,0 +1,71 @@
+package latencyfile
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/vtime"
+)
+
+// These words name a column that says how many measurements a row stands for.
+var (
+	countWords      = []string{"count", "counts", "frequency", "occurrences", "samples", "weight"}
+	percentileWords = []string{"percentile", "percentiles", "quantile", "percent", "percentage"}
+)
+
+// percentileLabel matches a row's label in a table of percentiles, such as p99.9 or 50%.
+var percentileLabel = regexp.MustCompile(`(?i)^(p(50|9[059][0-9.]*)|(50|9[059][0-9.]*) ?(%|th))$`)
+
+// checkSummary returns an error if the rows are not equally likely measurements, but a histogram or
+// selected percentiles. The durations are in the given column.
+func (h *tableHead) checkSummary(durations int) *Problem {
+	for column := range h.width {
+		first, step, isEven := h.spacing(column)
+		isSummary := false
+		switch name := h.name(column); {
+		case column == durations:
+		case containsWord(name, countWords): // equal counts and row numbers are harmless
+			isSummary = !isEven || step != 0 && step != vtime.Second
+		case containsWord(name, percentileWords), column == 0 && h.hasPercentileLabels():
+			isSummary = !isEven || first > step
+		}
+		if isSummary {
+			text := fmt.Sprintf("column %d shows that the file is a histogram or a table of "+
+				"percentiles; want one row for each measurement", column+1)
+			return &Problem{Line: max(1, h.line), Column: 1, Text: text}
+		}
+	}
+	return nil
+}
+
+func (h *tableHead) hasPercentileLabels() bool {
+	return slices.ContainsFunc(h.rows, func(row []string) bool {
+		return percentileLabel.MatchString(row[0])
+	})
+}
+
+// spacing returns the first number of a column and the step to the second, both read as seconds. It
+// reports whether at least 90% of the rows keep that step, which allows for a few rows such as
+// 99.9.
+func (h *tableHead) spacing(column int) (first, step vtime.Duration, isEven bool) {
+	var previous vtime.Duration
+	uneven := 0
+	for i, row := range h.rows {
+		cell := strings.TrimLeft(row[min(column, len(row)-1)], "pP")
+		n, _, isNumber := parseNumber(strings.ReplaceAll(cell, ",", "."), '.')
+		value, _ := n.times(vtime.Second)
+		switch i {
+		case 0:
+			first = value
+		case 1:
+			step = value - previous
+		}
+		if !isNumber || i > 0 && value-previous != step {
+			uneven++
+		}
+		previous = value
+	}
+	return first, step, 10*uneven <= len(h.rows)
+}
