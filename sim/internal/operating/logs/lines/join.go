@@ -85,7 +85,9 @@ func (r *Reader) continues(record, line, more []byte) bool {
 	if len(more) > 0 && record[0] == '{' {
 		isElement := len(line) == len(record) && bytes.HasSuffix(line, []byte("},")) &&
 			more[0] == '{'
-		return record[len(record)-1] != '}' && !isElement
+		endsNested := len(line) < len(record) && line[0] <= ' ' &&
+			startsWith(skipSpace(more), '}') // in indented JSON
+		return (record[len(record)-1] != '}' || endsNested) && !isElement
 	}
 	if isErrorDetail(more) {
 		return true

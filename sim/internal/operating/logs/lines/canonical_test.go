@@ -1,0 +1,52 @@
+package lines
+
+import (
+	"bytes"
+	"encoding/json"
+	"reflect"
+	"testing"
+)
+
+func TestCanonicalizer_Rewrite(t *testing.T) {
+	for line, want := range map[string]string{
+		`{ "took" : "1\u00b5s", "msg": "a \/ \"b\" \u003e", "level": "warn", "n": [1, {"b": 1, "a": null}] }`: `{"level":"warn","msg":"a / \"b\" >","took":"1µs","n":[1,{"b":1,"a":null}]}`,
+
+		`n1 | {"@message": "a", "@level": "info"} {"msg": "b", "level": "info"}`: `n1 | {"@level":"info","@message":"a"}{"level":"info","msg":"b"}`,
+
+		`{"msg": "cut off", "level": "warn", "a": {"b": 1}`: "",
+		`{"stream": "stderr", "log": "a collector's"}`:      "",
+		`peer={Voter n1 10.0.0.1:8300}`:                     "",
+	} {
+		if want == "" {
+			want = line
+		}
+		if got := new(canonicalizer).rewrite([]byte(line)); string(got) != want {
+			t.Errorf("%s: got %s, want %s", line, got, want)
+		}
+	}
+}
+
+// FuzzCanonicalizer checks that a record keeps its value, and that indenting it changes nothing.
+func FuzzCanonicalizer(f *testing.F) {
+	for _, seed := range []string{`1`, `"\u0041\\u0041\/"`, `[[], {}, {"b": -1e+3, "a": [true]}]`, `[`, `"\`, `{"`} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, value string) {
+		line := []byte(`{"v":` + value + `,"msg":"m","level":"info"}`)
+		got := new(canonicalizer).rewrite(line)
+		var before, after map[string]any
+		var indented bytes.Buffer
+		if !json.Valid([]byte(value)) || json.Unmarshal(line, &before) != nil || bytes.Equal(got, line) {
+			return
+		}
+		again, _ := json.Marshal(before) // without repeated keys
+		if err := json.Unmarshal(new(canonicalizer).rewrite(again), &after); err != nil ||
+			!reflect.DeepEqual(before, after) {
+			t.Fatalf("%s: got %v, %v", again, after, err)
+		}
+		json.Indent(&indented, line, "", " ")
+		if spaced := new(canonicalizer).rewrite(indented.Bytes()); !bytes.Equal(spaced, got) {
+			t.Fatalf("indented: got %s, want %s", spaced, got)
+		}
+	})
+}
