@@ -2,14 +2,14 @@ package syntax
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 )
 
-var unitKey = regexp.MustCompile(`^\s*(Environment|EnvironmentFile|ExecStart)\s*=\s*[-@+!:]*`)
+var unitKey = regexp.MustCompile(
+	`^\s*(?:(Environment|EnvironmentFile)\s*=\s*|ExecStart\s*=\s*[-@+!:]*)`)
 
-// parseUnit returns the equivalent shell commands of a systemd unit: its environment, and then its
-// last ExecStart.
+// parseUnit returns the equivalent shell commands of a systemd unit: "export" for Environment, "."
+// for EnvironmentFile, and the command of each ExecStart.
 func parseUnit(src string) ([]Command, *Error) {
 	var script strings.Builder
 	continued, keep := false, false
@@ -36,15 +36,7 @@ func parseUnit(src string) ([]Command, *Error) {
 		}
 		script.WriteString("\n")
 	}
-	commands, err := SplitCommands(script.String())
-	rank := func(c Command) int {
-		return -slices.Index([]string{".", "export"}, c.Words[0].Text)
-	}
-	slices.SortStableFunc(commands, func(a, b Command) int { return rank(a) - rank(b) })
-	if i := slices.IndexFunc(commands, func(c Command) bool { return rank(c) > 0 }); i >= 0 {
-		commands = slices.Delete(commands, i, len(commands)-1)
-	}
-	return commands, err
+	return SplitCommands(script.String())
 }
 
 var natsKey = regexp.MustCompile(
