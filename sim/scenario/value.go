@@ -53,6 +53,13 @@ var title = toml.ValueKind[string]{
 	},
 	Read: func(r *toml.Reader, n *toml.Node) (string, bool) {
 		v, ok := n.Value.(string)
+		for _, c := range v {
+			if !unicode.IsPrint(c) {
+				r.Errorf(n.ValueAt, "%s contains the invisible character %U; want %s", n.Key, c,
+					titleWant)
+				return "", false
+			}
+		}
 		if !ok || v == "" || len(v) > longestTitle || strings.ContainsFunc(v, invalidInTitle) {
 			return "", r.Refuse(n, titleWant)
 		}

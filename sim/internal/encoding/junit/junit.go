@@ -6,6 +6,7 @@
 //	https://docs.gitlab.com/ci/testing/unit_test_reports
 //
 // GitLab identifies a test by its class and name, and shows a failure's text without its message.
+// Some readers require the attribute time. It is always 0, so that reports are reproducible.
 package junit
 
 import (
@@ -48,11 +49,13 @@ type xmlSuite struct {
 	Tests    int       `xml:"tests,attr"`
 	Failures int       `xml:"failures,attr"`
 	Errors   int       `xml:"errors,attr"`
+	Time     int       `xml:"time,attr"`
 	Cases    []xmlCase `xml:"testcase"`
 }
 
 type xmlCase struct {
 	Class string `xml:"classname,attr"`
+	Time  int    `xml:"time,attr"`
 	Case
 }
 
@@ -70,7 +73,7 @@ func Write(w io.Writer, suites []Suite) error {
 				suite.Errors++
 			}
 			c = Case{text.Line(c.Name), c.Failure.escaped(), c.Error.escaped()}
-			suite.Cases = append(suite.Cases, xmlCase{suite.Name, c})
+			suite.Cases = append(suite.Cases, xmlCase{Class: suite.Name, Case: c})
 		}
 		report.Suites = append(report.Suites, suite)
 	}
