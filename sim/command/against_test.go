@@ -26,11 +26,14 @@ func TestNameOfThePresentVersion(t *testing.T) {
 }
 
 // TestReleasedCostsHaveTheUsualScenarios checks that the baseline used in CI covers all default
-// scenarios of sim study -against. With -rebaseline, it first records the current costs.
+// scenarios of sim study -against, and MultiPaxos. With -rebaseline, it first records the current
+// costs.
 func TestReleasedCostsHaveTheUsualScenarios(t *testing.T) {
-	const file = "../../scenarios/costs/released.json"
+	t.Chdir("../..")
+	const file = "scenarios/costs/released.json"
+	const scenarios = costScenarios + " sim/guest/multipaxos/testdata/wan.toml"
 	if golden.Rebaseline() {
-		if code, _, stderr := typed("study -seeds 1-40 -o " + file); code != exitPass {
+		if code, _, stderr := typed("study " + scenarios + " -seeds 1-40 -o " + file); code != exitPass {
 			t.Fatalf("exit code %d\n%s", code, stderr)
 		}
 	}
@@ -38,7 +41,7 @@ func TestReleasedCostsHaveTheUsualScenarios(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := v.File.Arguments(); !slices.Equal(got, strings.Fields(costScenarios)) {
-		t.Errorf("the file has %q, want %s", got, costScenarios)
+	if got := v.File.Arguments(); !slices.Equal(got, strings.Fields(scenarios)) {
+		t.Errorf("the file has %q, want %s", got, scenarios)
 	}
 }

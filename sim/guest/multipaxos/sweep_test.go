@@ -25,7 +25,8 @@ func TestSlowLink_IsNotFlooded(t *testing.T) {
 // TestFastLink_IsNotThrottled checks that a request takes only its four hops and an fsync, on a long
 // link and on one that reorders responses.
 func TestFastLink_IsNotThrottled(t *testing.T) {
-	trial.Run(t, trial.Seeds(1, 5), "paxos-wan")
+	trial.Run(t, trial.Seeds(1, 5), "testdata/wan.toml")
 	trial.Set("num_nodes=5", "num_clients=50", "workload.value_size=1000", "workload.requests_per_client=30",
-		"network.latency=1ms..10ms", "expect.max_cost={p50='26ms',p99='40ms'}").Run(t, trial.Seeds(1, 5), "paxos-wan")
+		"network.latency=1ms..10ms", "expect.max_cost={p50='26ms',p99='40ms'}").
+		Run(t, trial.Seeds(1, 5), "testdata/wan.toml")
 }
