@@ -149,3 +149,27 @@ func ExampleShard() {
 	// 2/3 1 4
 	// 3/3 2 5
 }
+
+func TestSeeds_WithoutComplementsSelect(t *testing.T) {
+	seeds, _ := ParseSeeds("3-6,9,20-23")
+	for chosen := range 1 << seeds.Count() {
+		var in, out []uint64
+		for i := range seeds.Count() {
+			if chosen>>i&1 == 1 {
+				in = append(in, i)
+			} else {
+				out = append(out, i)
+			}
+		}
+		if got, want := seeds.Without(in), seeds.Select(out); got.String() != want.String() || got.Count() != want.Count() {
+			t.Errorf("without the indexes %v: got %v, want %v", in, got, want)
+		}
+	}
+}
+
+func TestSeeds_WithoutIgnoresTheNumberOfSeeds(t *testing.T) {
+	seeds, _ := ParseSeeds("1-1000000000")
+	if got, want := seeds.Without([]uint64{0, 4}).Gaps(), []Gap{{2, 4}, {6, 1e9}}; !slices.Equal(got, want) {
+		t.Errorf("got the gaps %v, want %v", got, want)
+	}
+}
