@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
 )
 
 // Files holds the contents of a black box's files. A [Disk] decides when its writes become durable:
@@ -115,7 +116,7 @@ func (f *Files) keep(count int) {
 	for i := range count {
 		f.durable = f.unsynced[i].apply(f.durable)
 	}
-	f.unsynced = slices.Delete(f.unsynced, 0, count)
+	f.unsynced = vtime.DropFirst(f.unsynced, count)
 }
 
 // Crash discards the writes that a crash loses, and returns their number. It must be called before
