@@ -42,7 +42,7 @@ func TestCourseSurvivesAMemoryHog(t *testing.T) {
 	}
 	cmd := exec.Cmd{
 		Path: program, Args: append(strings.Fields("sim course 1 -json -junit grades.xml hog.c"), good),
-		Env: append(os.Environ(), "GOMEMLIMIT=80MiB"),
+		Env: append(os.Environ(), memoryVariable+"=80"),
 	}
 	output, _ := cmd.Output()
 	var hog, other course.Verdict

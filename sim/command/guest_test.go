@@ -126,12 +126,12 @@ func TestGuestsThatEndTheProcess(t *testing.T) {
 		code   int
 		values []string // expected in the output; nil if no output is expected
 	}{
-		"eater":  {exitUndecided, []string{"eater", "300"}},
+		"eater":  {exitUndecided, []string{"default with seed 1", "300"}},
 		"leaver": {exitPass, nil},
 	} {
-		arguments := "sim sweep default -seeds 1-3 -set protocol=" + protocol + " -resume " + protocol
+		arguments := "sim sweep default -seeds 1-3 -j 1 -set protocol=" + protocol + " -resume " + protocol
 		command := exec.Cmd{
-			Path: program, Args: strings.Fields(arguments), Env: append(os.Environ(), "GOMEMLIMIT=300MiB"),
+			Path: program, Args: strings.Fields(arguments), Env: append(os.Environ(), memoryVariable+"=300"),
 		}
 		output, _ := command.CombinedOutput()
 		code := command.ProcessState.ExitCode()

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ func TestWhichCommandsWatchCore(t *testing.T) {
 	for line, want := range map[string]bool{
 		"default@1": true, "sweep": true, "study": true, "replay default@1 -event 9": true,
 		"replay default@1 -step": false, "replay default@1 -event 9 -break": false, "play": false,
+		"shrink default@1": true, "cause default@1": true, "rehearse default": true, "downtime": true,
 	} {
 		c, rest, _ := splitCommand(strings.Fields(line))
 		if _, err := c.parse(new(shell), rest); err != nil || c.watchesCore() != want {
@@ -45,7 +47,9 @@ func buildWithBugs(t *testing.T) (binary string, locations map[string]string) {
 	for _, bug := range []struct{ file, function, statement string }{
 		{"raft/snapshot.go", "install", "for s.Index > 0 {}"},
 		{"raft/transfer.go", "onTimeoutNow", "_ = n.log.at(n.log.lastIndex() + 1)"},
-		{"kv/store.go", "execute", `for c.Key == "spin" {}; if c.Key == "deep" { s.execute(c) }`},
+		{"kv/store.go", "execute", `for c.Key == "spin" {}; if c.Key == "deep" { s.execute(c) }; ` +
+			`for all := []Command{}; c.Key == "grow"; { all = append(all, c) }`},
+		{"raft/election.go", "becomeLeader", "for n.CurrentTerm > 1 && n.membership.Members().Len() == 7 {}"},
 	} {
 		source := contents(t, filepath.Join(root, bug.file))
 		at := strings.Index(source, ") "+bug.function+"(")
@@ -85,6 +89,22 @@ func TestStackOverflowNamesItsRun(t *testing.T) {
 	}
 }
 
+// TestLoopThatAllocatesIsLocated grows one slice, whose next copy could exceed a real limit at once.
+func TestLoopThatAllocatesIsLocated(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("sim reads ulimit only on Linux")
+	}
+	binary, at := buildWithBugs(t)
+	t.Chdir(t.TempDir())
+	writeFile(t, "grow.toml", "workload.script = [{at = '1s', client = 'c1', put = 'grow', value = 'v'}]")
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", `ulimit -d 300000 && exec "$0" grow.toml@71`, binary)
+	cmd.Env = append(cmd.Environ(), "GOMAXPROCS=2") // each thread counts toward the limit
+	output, _ := cmd.CombinedOutput()
+	if code := cmd.ProcessState.ExitCode(); code != exitUndecided || !mentions(string(output), "grow with seed 71", at["execute"]) {
+		t.Errorf("got exit code %d, want %d, the seed, and %s in\n%s", code, exitUndecided, at["execute"], output)
+	}
+}
+
 // TestBugsInCoreAreLocated checks what each command prints if raft/ or kv/ hangs or panics.
 func TestBugsInCoreAreLocated(t *testing.T) {
 	deeptest.Only(t, "it builds sim, and waits for its watchdog")
@@ -94,6 +114,7 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 	writeFile(t, "install.toml", load+"raft = {snapshot_every = 5, trailing_entries = 0}\n"+
 		"fault = [{at = '200ms', do = 'crash', node = 'follower', for = '1s'}]")
 	writeFile(t, "transfer.toml", load+"fault = [{at = '500ms', do = 'transfer_leader', node = 'follower'}]")
+	writeFile(t, "seven.toml", "num_nodes = 7\nfault = [{at = '1s', do = 'crash', node = 'follower', for = '1s'}]")
 	writeFile(t, "spin.toml", "workload.script = [{at = '1s', client = 'c1', put = 'spin', value = 'v'}]")
 	writeFile(t, "lie.toml", "storage.lie_sync = 1\n"+contents(t, "install.toml"))
 	// The violation is in the batch of records that the hang keeps from the checker.
@@ -132,6 +153,10 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 		{"study lie.toml -seeds 71-99 -j 1 -json", exitViolation, both(`"status":"none"`)},
 		{"study lie.toml -vary storage.lie_sync=1,0 -seeds 71-99 -j 1 -resume study.jsonl", exitUndecided, both()},
 		{"merge study.jsonl", exitUndecided, both()},
+		{"shrink install.toml@71", exitUndecided, hang()},
+		{"cause install.toml@71", exitUndecided, hang()},
+		{"downtime -set num_nodes=7", exitUndecided, []string{"with seed 1", at["becomeLeader"]}},
+		{"rehearse seven.toml -seeds 71-72 -j 2", exitUndecided, []string{"with seed 71", at["becomeLeader"]}},
 		{"transfer.toml@1", exitViolation, []string{at["onTimeoutNow"]}},
 		{"replay transfer.toml@1", exitViolation, []string{at["onTimeoutNow"]}},
 	} {

@@ -17,7 +17,7 @@ func (l *Lab) Drawn(s *scenario.Scenario, seed uint64) *scenario.Scenario {
 	}
 	l.resetUnobserved(s, seed)
 	l.world.AbandonIf(func() bool { return true }) // nothing is drawn after healing
-	ending := l.world.Run()
+	ending := l.advance(s.Name, seed, Stop{})
 	drawn := *s
 	drawn.Cluster = l.world.ResolvedConfig()
 	l.endRun(ending)

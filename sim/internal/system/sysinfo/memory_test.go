@@ -3,42 +3,52 @@ package sysinfo
 import (
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"testing/fstest"
 )
 
-// TestFree checks that the smallest memory limit applies, whichever /proc or /sys file sets it.
-func TestFree(t *testing.T) {
+// TestLimit_SmallestApplies checks each /proc or /sys file that can set the limit. Neither the free memory nor the swap
+// space matters.
+func TestLimit_SmallestApplies(t *testing.T) {
+	statm := fmt.Sprintf("%d 1 1 1 0 %d 0\n", 100<<20/os.Getpagesize(), 30<<20/os.Getpagesize())
+	limits := func(data, space any) map[string]string {
+		return map[string]string{"proc/self/statm": statm, "proc/self/limits": fmt.Sprintf(
+			"Max data size  %v  unlimited  bytes\nMax address space  %v  unlimited  bytes\n", data, space)}
+	}
 	for name, test := range map[string]struct {
-		files map[string]string
-		want  uint64
+		files    map[string]string
+		capacity uint64
+		source   string
 	}{
-		"another system": {nil, 0},
 		"no limit": {map[string]string{
 			"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "max\n",
-		}, 8 << 20},
+		}, 1 << 30, "the machine"},
 		"cgroup 2, above the process": {map[string]string{
 			"proc/self/cgroup": "0::/user/job/step\n", "sys/fs/cgroup/user/job/step/memory.max": "max\n",
 			"sys/fs/cgroup/user/job/memory.max": "3000000\n", "sys/fs/cgroup/user/memory.max": "5000000\n",
-		}, 3_000_000},
+		}, 3_000_000, "the cgroup"},
 		"cgroup 1, seen from inside a container": {map[string]string{
 			"proc/self/cgroup":                           "5:cpu,cpuacct:/docker/ab\n4:memory:/docker/ab\n0::/system\n",
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": "4000000\n",
-		}, 4_000_000},
-		"ulimit -v": {map[string]string{
-			"proc/self/limits": fmt.Sprintf("Max address space  %d  %[1]d  bytes\n", 80<<20),
-			"proc/self/statm":  fmt.Sprintf("%d 1 1 1 0 1 0\n", 10<<20/os.Getpagesize()),
-		}, (80 - 10 - 64) << 20 / 2},
+		}, 4_000_000, "the cgroup"},
+		"ulimit -v":              {limits("unlimited", 500<<20), 400 << 20, "ulimit -v"},
+		"ulimit -d":              {limits(330<<20, 500<<20), 300 << 20, "ulimit -d"},
+		"only the first arena":   {limits("unlimited", 100<<20), 64 << 20, "ulimit -v"},
+		"more than is installed": {limits(uint64(8<<30), uint64(8<<30)), 1 << 30, "the machine"},
 	} {
-		root := fstest.MapFS{}
+		root := fstest.MapFS{
+			"proc/meminfo": {Data: []byte("MemTotal: 1048576 kB\nMemAvailable: 1 kB\nSwapTotal: 1048576 kB\n")},
+		}
 		for file, text := range test.files {
 			root[file] = &fstest.MapFile{Data: []byte(text)}
 		}
-		if test.files != nil {
-			root["proc/meminfo"] = &fstest.MapFile{Data: []byte("MemTotal:  9999 kB\nMemAvailable:       8192 kB\n")}
+		got := limitIn(root)
+		if got.Capacity != test.capacity || got.Source != test.source {
+			t.Errorf("%s: got %+v, want a capacity of %d from %s", name, got, test.capacity, test.source)
 		}
-		if got := linuxLimit(root); got != test.want {
-			t.Errorf("%s: got %d, want %d", name, got, test.want)
+		if want := strings.HasPrefix(test.source, "ulimit"); got.IsVirtual() != want {
+			t.Errorf("%s: IsVirtual is %v", name, !want)
 		}
 	}
 }
@@ -53,19 +63,13 @@ func TestTaken(t *testing.T) {
 	}
 }
 
-func TestHardLimit(t *testing.T) {
-	root := fstest.MapFS{"proc/self/cgroup": {Data: []byte("0::/\n")}}
-	for _, c := range []struct {
-		file, text string
-		gigabytes  uint64
-	}{
-		{"proc/meminfo", "MemTotal: 8388608 kB\nMemAvailable: 1 kB\nSwapTotal: 1048576 kB", 9},
-		{"sys/fs/cgroup/memory.max", "4294967296", 5},
-		{"proc/self/limits", "Max address space 2147483648", 2},
-	} {
-		root[c.file] = &fstest.MapFile{Data: []byte(c.text)}
-		if got := hardLimit(root) >> 30; got != c.gigabytes {
-			t.Errorf("with %s: got %d GB, want %d", c.file, got, c.gigabytes)
-		}
+func TestMeter_ReadsWithoutAllocating(t *testing.T) {
+	const capacity = 1 << 40
+	m := NewMeter(Limit{Capacity: capacity})
+	if _, used, room := m.Read(); used == 0 || used+room != capacity {
+		t.Errorf("got %d bytes in use and %d remaining, want a sum of %d", used, room, uint64(capacity))
+	}
+	if allocs := testing.AllocsPerRun(10, func() { m.Read() }); allocs != 0 {
+		t.Errorf("got %v allocations, want 0", allocs)
 	}
 }
