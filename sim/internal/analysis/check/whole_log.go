@@ -60,14 +60,16 @@ func (l *requestLog) classifyVerdict(v *linearizability.KeyVerdict, s *survey) (
 type wholeRequest struct {
 	record.Operation
 	server raft.ServerID // the last server to which it was sent; None for a workload
-	// isFenced reports that the request is a final read: a probe to a server that has returned the
-	// fence, or a read of a workload after SIGTERM.
+	// isFenced reports that the request is a final read: one of the operator for which
+	// [wholeChecker.isFinal] holds, or a read of a workload after SIGTERM.
 	isFenced bool
 	exits    int      // the number of processes of that server that had ended by its return
 	response Response // the last one
 	// isWitness reports that the request is the first to show that a write has taken effect. It is
 	// set only for reads that may be stale.
 	isWitness bool
+	// revealsWrite is like isWitness, but is also set for other requests.
+	revealsWrite bool
 }
 
 // reads reports whether r is a read, with or without a result.

@@ -17,7 +17,7 @@ const (
 	Terminated     Note = "receives SIGTERM"
 	ShortRead      Note = "gets a short TCP read: "
 	NotImplemented Note = "gets ENOSYS from "       // precedes a system call
-	Recovers       Note = "recovers from a panic: " // precedes a runtime error
+	Recovers       Note = "recovers from a panic: " // precedes its value
 	// Reaches and Misses precede the name of a program's own coverage point, which is also the key
 	// of the record.
 	Reaches Note = "reaches the assertion "

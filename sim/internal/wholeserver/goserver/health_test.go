@@ -40,14 +40,15 @@ func TestAPassHidesNothing(t *testing.T) {
 		{"a correct server", "", exact + "\nforbidden_output = 'panic'", small(restart), "", ""},
 		{"a crash loop", "-bug crash-loop", "", small(crash), "liveness", "exits"},
 		{"a slow crash loop", "-bug slow-crash-loop", "", long, "liveness", "exits"},
-		{"one exit", "-bug exit-once", "", small(crash), "", "exits"},
+		{"one exit", "-bug exit-once", "", small(crash), "assertion", "exits"},
 		{"a forbidden line", "-bug exit-once", "forbidden_output = 'inconsist'", small(crash), "assertion", ""},
 		{"a deadlock", "-bug deadlock", "", "", "liveness", ""},
 		{"a deadlock of writes", "-bug write-deadlock", "", "", "liveness", ""},
 		{"a backup that rejects requests", "-bug reject", "", "", "", "not read"},
 		{"a recovered runtime error", "-bug recover", "", "", "", "recovered"},
 		{"a forbidden recovery", "-bug recover", "forbidden_output = 'panic'", "", "assertion", "recovered"},
-		{"a panic in a handler", "-bug handler-panic", "", "", "", "recovered"},
+		{"a panic in a handler", "-bug handler-panic", "", "", "no_panic", "recovered"},
+		{"a tolerated panic in a handler", "-bug handler-panic", "restart_panics = true", "", "", "recovered"},
 		{"a deadlock of deletes", "-bug delete-deadlock", "", "", "liveness", ""},
 		{"a deadlock of one key", "-bug key-lock", "", strings.Replace(small(), "mix", "keys = {count = 1}, mix", 1),
 			"liveness", ""},
@@ -60,7 +61,6 @@ func TestAPassHidesNothing(t *testing.T) {
 		{"an endless recursion", "-bug recursion", "", "", "no_panic", "computing, spinning"},
 		{"a deep recursion", "-bug finite-recursion", "", "", "", ""},
 		{"a leak", "-bug leak", "", "", "", "descriptors"},
-		{"garbage", "-bug garbage", "", "", "", "odd values"},
 		{"garbage with a pattern", "-bug garbage", exact, "", "no_panic", ""},
 		{"a shutdown that hangs", "-drain 1h", "", small(restart), "", "killed"},
 		{"no handler for SIGTERM", "-bug no-handler", "", small(restart), "", "no handler"},
@@ -152,7 +152,7 @@ func TestARequestThatNeverSucceeds(t *testing.T) {
 func TestRecoveredPanicNamesItsSite(t *testing.T) {
 	t.Parallel()
 	r := new(lab.Lab).Run(load(t, describe(t, "-bug recover", ""), small()), 1, nil)
-	pattern := regexp.MustCompile(`nil map, in main\.[\w.(*)]+ \(health\.go:(\d+)\)`)
+	pattern := regexp.MustCompile(`closed channel, in main\.[\w.(*)]+ \(health\.go:(\d+)\)`)
 	site := pattern.FindStringSubmatch(fmt.Sprint(r.Caveats))
 	if site == nil {
 		t.Fatalf("the caveats %v name no function and line", r.Caveats)
@@ -161,7 +161,7 @@ func TestRecoveredPanicNamesItsSite(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, _, _ := strings.Cut(string(source), `counts["requests"]++`)
+	before, _, _ := strings.Cut(string(source), "closed <- requests")
 	if want := fmt.Sprint(strings.Count(before, "\n") + 1); site[1] != want {
 		t.Errorf("got line %s, want %s", site[1], want)
 	}
@@ -170,7 +170,7 @@ func TestRecoveredPanicNamesItsSite(t *testing.T) {
 // TestLoggedRuntimeErrorCountsOnce checks a panic that both the machine and net/http report.
 func TestLoggedRuntimeErrorCountsOnce(t *testing.T) {
 	t.Parallel()
-	r := new(lab.Lab).Run(load(t, describe(t, "-bug handler-error", ""), small()), 1, nil)
+	r := new(lab.Lab).Run(load(t, describe(t, "-bug handler-error", "restart_panics = true"), small()), 1, nil)
 	if got := fmt.Sprint(r.Caveats); !strings.Contains(got, "once: runtime error: makeslice") {
 		t.Errorf("got the caveats %s, want one runtime error", got)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"raftkv/sim/record"
@@ -62,7 +63,8 @@ func isToken(s string) bool {
 func isOdd(body, value string) bool {
 	hasOther := slices.ContainsFunc(tokenInText.FindAllStringSubmatch(body, -1),
 		func(m []string) bool { return m[1] != value })
-	return hasOther || strings.Contains(body, "\x00") || !utf8.ValidString(body)
+	isBinary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
+	return hasOther || strings.ContainsFunc(body, isBinary) || !utf8.ValidString(body)
 }
 
 // findValue returns the first token in the body of a response, or "".

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -89,5 +90,23 @@ func TestPanicFunctionSkipsTheStandardLibrary(t *testing.T) {
 		if got := panicFunction(report); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+}
+
+func TestCrashLoop_OmitsLaterLosses(t *testing.T) {
+	const harmless = "loses 1 of 1 unsynced writes to /harmless"
+	r := newRun()
+	r.losePower(1)
+	culprit := r.log.FirstLoss()
+	for range 3 {
+		r.step(record.Record{Kind: record.Crashed, Server: 1, Text: frozen.ExitStatus(1)})
+		r.step(record.Record{Kind: record.Restarted, Server: 1})
+		r.step(record.Record{Kind: record.FaultBegan, Verb: record.PowerLoss, Success: true},
+			record.Record{Kind: record.Printed, Server: 2, Success: true, Text: harmless})
+	}
+	v := &check.Violation{Check: check.Liveness, Event: r.event, At: r.now()}
+	got := fmt.Sprint(r.log.Report(v, Reruns{Lossless: Passes}).Evidence)
+	if !strings.Contains(got, "/srv/0.wal") || strings.Contains(got, harmless) || r.log.SuspectLoss(v) != culprit {
+		t.Errorf("got the suspect %v and %s, want only the loss at %v", r.log.SuspectLoss(v), got, culprit)
 	}
 }

@@ -15,6 +15,7 @@ var additions = map[string]string{
 	"syscall/sim_errors.go":  "syscall_errors",
 	"os/signal/sim.go":       "signal",
 	"runtime/sim.go":         "runtime",
+	"runtime/sim_recover.go": "runtime_recover",
 	"runtime/sim_stacks.go":  "runtime_stacks",
 	"sync/sim.go":            "sync",
 	"syscall/sim_files.go":   "syscall_files",
@@ -136,7 +137,9 @@ var edits = []edit{
 
 	// The process.
 	after("runtime/panic.go", "func startpanic_m() bool {", " simPanicking();"),
-	after("runtime/panic.go", "p.recovered = true", "; simRecover(p.arg, sys.GetCallerPC())"),
+	after("runtime/panic.go", "p.recovered = true", "; simRecover(p, sys.GetCallerPC())"),
+	after("net/fd_fake.go", "func (fd *netFD) Read(p []byte) (n int, err error) {",
+		" simReading();"),
 	retire("syscall/syscall_wasip1.go", "Getpid"),
 	retire("syscall/syscall_wasip1.go", "Getrlimit"),
 	replace("syscall/syscall_wasip1.go", `return "wasip1", nil`,

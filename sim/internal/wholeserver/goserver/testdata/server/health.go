@@ -108,6 +108,20 @@ func spin() {
 	}
 }
 
+func indexBadly(words []string) string {
+	defer func() { recover() }()
+	return words[len(words)]
+}
+
+// offer blocks in a send that a shutdown could end.
+func offer() {
+	notices, stop := make(chan bool), make(chan bool)
+	select {
+	case notices <- true:
+	case <-stop:
+	}
+}
+
 // misbehave plants the bugs of a request, and reports whether it has handled the request.
 func misbehave(w http.ResponseWriter, r *http.Request) bool {
 	requests++
@@ -150,6 +164,19 @@ func misbehave(w http.ResponseWriter, r *http.Request) bool {
 		log.Print((*time.Time)(nil))
 	case *bug == "recover" && requests == 3:
 		defer func() { recover() }()
+		closed := make(chan int)
+		close(closed)
+		closed <- requests
+	case *bug == "abort" && requests == 3:
+		panic(http.ErrAbortHandler)
+	case *bug == "quote" && requests == 3:
+		log.Print("a peer says: http: panic serving n2:8002: old")
+	case *bug == "background-index" && requests == 3:
+		go indexBadly(nil)
+	case *bug == "fatal" && *id == 1 && requests == 9 && os.Mkdir("exited", 0o777) == nil:
+		log.Fatal("the applied index is wrong")
+	case *bug == "nil-map" && requests == 3:
+		defer func() { recover() }()
 		var counts map[string]int
 		counts["requests"]++
 	case *bug == "handler-error" && requests == 3:
@@ -161,7 +188,7 @@ func misbehave(w http.ResponseWriter, r *http.Request) bool {
 			syscall.Open("data/id", syscall.O_RDONLY, 0)
 		}
 	case *bug == "garbage" && *id == 1 && r.Method == "GET" && state.values[r.PathValue("key")] != "":
-		w.Write([]byte{0})
+		w.Write([]byte{0x12})
 	}
 	return false
 }

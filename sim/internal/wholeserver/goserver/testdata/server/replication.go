@@ -85,6 +85,8 @@ func followPrimary() {
 			next += receiveRecords(c)
 			if *bug == "stuck-backup" {
 				return
+			} else if *bug == "select-send" {
+				offer()
 			}
 		}
 		c.Close()

@@ -18,6 +18,9 @@ func serveText(address string) {
 		go func() {
 			defer c.Close()
 			words, isRESP := readCommand(bufio.NewScanner(c))
+			if *bug == "text-index" {
+				indexBadly(words)
+			}
 			resp, plain := execute(words)
 			if isRESP {
 				io.WriteString(c, resp+"\r\n")
