@@ -26,6 +26,9 @@ const slowServer = `num_nodes = 1
 	mix = {write = 1}
 `
 
+// noDrain leaves the backlog of an overloaded run to the healed cluster.
+const noDrain = "timeout = '1m'\nfinish_backlog = false"
+
 // A canvas holds the rectangles and the texts of a chart.
 type canvas struct {
 	Boxes []struct {
@@ -54,7 +57,7 @@ func canvasOf(t *testing.T, p chart.Picture) (c canvas) {
 }
 
 func TestThroughput_BacklogAfterHealingHasItsOwnRow(t *testing.T) {
-	pictures, history := draw(t, "overload", slowServer+"arrivals = {rate = 200}\ntimeout = '1m'")
+	pictures, history := draw(t, "overload", slowServer+"arrivals = {rate = 200}\n"+noDrain)
 	got := rows(t, pictures["throughput"])
 	expectRates(t, got, history)
 	last := got[len(got)-1]
@@ -91,7 +94,7 @@ func TestThroughput_OnlyABacklogIsOffTheScale(t *testing.T) {
 		name, latency, load string
 		isOff               bool
 	}{
-		{"a drain of several intervals", `"100ms"`, "arrivals = {rate = 200}\ntimeout = '1m'", true},
+		{"a drain of several intervals", `"100ms"`, "arrivals = {rate = 200}\n" + noDrain, true},
 		{"a few late requests", `"1ms"`, "arrivals = {rate = 90}", false},
 	} {
 		pictures, _ := draw(t, "load", strings.Replace(slowServer, `"1ms"`, test.latency, 1)+test.load)
