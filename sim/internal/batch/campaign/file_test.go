@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -25,5 +26,15 @@ func TestAFileThatIsReplacedHasNoName(t *testing.T) {
 	}
 	if isAtPath(file) {
 		t.Error("it has the name of another file")
+	}
+}
+
+func TestOpenSource_DecodesTheFile(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "f.jsonl")
+	if err := os.WriteFile(name, []byte("\ufeff"+headerPrefix+`f","version":1}`), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	if file, err := OpenSource(name); err != nil || !(Kind{Format: "f"}).Is(file) {
+		t.Errorf("a file with a byte order mark is not recognized: %v", err)
 	}
 }

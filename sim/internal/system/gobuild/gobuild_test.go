@@ -148,6 +148,7 @@ func TestChoiceOfSource(t *testing.T) {
 		env        []string
 	}{
 		{"no module", "embedded", nil, []string{"GOFLAGS=-mod=vendor", "GOOS=plan9", "GO111MODULE=off"}},
+		{"go env -w", "embedded", map[string]string{"env": "GOOS=plan9\n"}, []string{"GOENV=env"}},
 		{"unrelated module", "embedded", map[string]string{"go.mod": unrelated}, []string{"GOFLAGS=-mod=mod"}},
 		{"unrelated workspace", "embedded", map[string]string{"go.mod": unrelated, "go.work": "go 1.20\nuse .\n"}, nil},
 		{"module that requires raftkv", "clone", map[string]string{"go.mod": requires}, nil},
@@ -164,6 +165,9 @@ func TestChoiceOfSource(t *testing.T) {
 			})
 			for _, variable := range test.env {
 				name, value, _ := strings.Cut(variable, "=")
+				if name == "GOENV" {
+					value = filepath.Join(dir, value)
+				}
 				t.Setenv(name, value)
 			}
 			program := outputOf(t, func(binary string) error {
