@@ -12,7 +12,9 @@ import (
 // must be suggested, then the word "no", then the words that must not be suggested.
 func TestSuggestions(t *testing.T) {
 	t.Chdir("../..") // the zoo's bugs are read from the source tree
+	t.Setenv("TOP", ".")
 	for line, want := range map[string]string{
+		"run $TOP/scenarios/cha":     "$TOP/scenarios/chaos.toml",
 		"":                           "run sweep help no chaos",
 		"cha":                        "chaos no chaos@ sweep",
 		"./":                         "./scenarios/ no ./go.mod",

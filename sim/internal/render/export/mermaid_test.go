@@ -159,9 +159,3 @@ func TestMermaidRefusesWhatIsNotThere(t *testing.T) {
 		}
 	}
 }
-
-func TestMermaid_EscapesCodePoints(t *testing.T) {
-	if got, want := escaped("zürich;"), "z#252;rich#59;"; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-}

@@ -27,6 +27,7 @@ type jsonField struct{ rank, begin, end int }
 const (
 	levelRank   = 0
 	messageRank = 4
+	errorRank   = 7
 	otherRank   = 8
 )
 
@@ -51,9 +52,51 @@ func rankOf(key []byte) int {
 	case `"@timestamp"`:
 		return 6
 	case `"error"`:
-		return 7
+		return errorRank
 	}
 	return otherRank
+}
+
+// normalize is like rewrite, but may keep the order of the other fields, which only quotations
+// show. That spares the records that are still as a server has written them.
+func (c *canonicalizer) normalize(line []byte) []byte {
+	at := bytes.IndexByte(line, '{')
+	if at < 0 || !bytes.Contains(line[at:], []byte(`level"`)) ||
+		len(line) <= maxSample && isCompact(line[at:]) {
+		return line
+	}
+	return c.rewrite(line)
+}
+
+// isCompact reports whether an object has no white space and no optional escapes, and its keys up
+// to the error are in order.
+func isCompact(s []byte) bool {
+	rank := levelRank
+	for i := 0; i < len(s); i++ {
+		if s[i] <= ' ' {
+			return false
+		} else if s[i] != '"' {
+			continue
+		}
+		begin := i
+		for i++; i < len(s) && s[i] != '"'; i++ {
+			if s[i] != '\\' {
+				continue
+			}
+			i++
+			if i == len(s) || s[i] == 'u' || s[i] == '/' {
+				return false
+			}
+		}
+		if i+1 < len(s) && s[i+1] == ':' {
+			next := min(rankOf(s[begin:i+1]), errorRank)
+			if next < rank {
+				return false
+			}
+			rank = next
+		}
+	}
+	return true
 }
 
 // rewrite returns the canonical form of a line that ends with servers' JSON records, and any other

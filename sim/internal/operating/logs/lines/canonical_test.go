@@ -34,6 +34,7 @@ func FuzzCanonicalizer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value string) {
 		line := []byte(`{"v":` + value + `,"msg":"m","level":"info"}`)
 		got := new(canonicalizer).rewrite(line)
+		new(canonicalizer).normalize([]byte(`{"level":` + value))
 		var before, after map[string]any
 		var indented bytes.Buffer
 		if !json.Valid([]byte(value)) || json.Unmarshal(line, &before) != nil || bytes.Equal(got, line) {
