@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -109,7 +110,15 @@ func TestImport(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			got := imported(t, test.file, test.version)
-			want, err := scenario.Parse("want.toml", []byte("num_nodes = "+test.servers+"\nraft = {"+test.raft+"}"))
+			text := "num_nodes = " + test.servers + "\nraft = {" + test.raft + "}\n"
+			isEtcd := strings.HasPrefix(test.raft, pdKeys)
+			if isEtcd {
+				text += "storage = {fsync_blocks = true, group_commit = true}"
+			}
+			if got.Cluster.UnmodeledStalls == isEtcd {
+				t.Errorf("got unmodeled_stalls = %v", isEtcd)
+			}
+			want, err := scenario.Parse("want.toml", []byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,6 +10,12 @@ import (
 	"raftkv/sim/record"
 )
 
+var unmodeledStallsField = toml.Key("unmodeled_stalls", "false",
+	"make a run inconclusive if a fault slows or stalls the leader's disk, unless fsync_blocks or "+
+		"protocol is set. sim import sets this for systems whose reaction is not modeled",
+	toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.UnmodeledStalls }).
+	WriteIf(func(s *Scenario) bool { return s.Cluster.UnmodeledStalls })
+
 // warnOfHiddenDisk warns if a scenario of a real system may slow the disk of its leader. A leader
 // of raftkv/raft commits without its own disk (thesis §10.2.1), so the run would show no effect.
 func warnOfHiddenDisk(r *toml.Reader, root *toml.Node, s *Scenario) {
@@ -57,7 +63,8 @@ func slowDiskEffect(timers string) string {
 
 const unknownDiskEffect = "the real one may not; if it waits for its disk, set storage.fsync_blocks"
 
-// maySlowLeaderDisk reports whether the disk of a leader can be much slower than the others.
+// maySlowLeaderDisk reports whether the disk of a leader can be much slower than the others,
+// in a run that is not then inconclusive.
 func maySlowLeaderDisk(c *world.Config) bool {
 	isListed := slices.ContainsFunc(c.Faults, func(f fault.Fault) bool {
 		isSlow := f.Do == record.SlowDisk || f.Do == record.StallDisk
@@ -68,5 +75,5 @@ func maySlowLeaderDisk(c *world.Config) bool {
 	differs := slices.ContainsFunc(c.Own, func(o world.Own) bool {
 		return o.Fsync != nil && o.Fsync.Usual() > c.Server.Disk.Fsync.Usual()
 	})
-	return isListed || isRandom || differs || c.Server.Disk.Tail.Rate != 0
+	return (isListed || isRandom) && !c.UnmodeledStalls || differs || c.Server.Disk.Tail.Rate != 0
 }

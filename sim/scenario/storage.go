@@ -30,6 +30,7 @@ var storageFields = []toml.Field[Scenario]{
 		toml.Optional(toml.Boolean),
 		func(s *Scenario) *bool { return &s.Cluster.Server.GroupCommit }).
 		WithAliases("batch_sync", "batch_fsync"),
+	unmodeledStallsField,
 	oneOf("serial_writes", "false",
 		"whether writes complete one at a time, each with its own sync, instead of one sync "+
 			"covering all pending writes", yesOrNo,

@@ -45,10 +45,17 @@ func (in *faultInjector) beginTransfer(i int, targets raft.ServerSet) bool {
 		return false
 	}
 	in.shutdowns = append(in.shutdowns, shutdown{fault: i, targets: targets, leader: leader})
+	delay := in.config.ShutdownDelay
 	in.transfers.events.schedule(
-		&clientEvent{kind: TransferRequested, server: leader, peer: successor}, 0)
-	in.limitShutdown(i, in.config.transferTimeout())
+		&clientEvent{kind: TransferRequested, server: leader, peer: successor}, delay)
+	in.limitShutdown(i, delay+in.config.transferTimeout())
 	return true
+}
+
+// refusesClients reports whether a server has stopped serving because it is shutting down.
+func (in *faultInjector) refusesClients(id raft.ServerID) bool {
+	return in.config.ShutdownDelay != 0 &&
+		slices.ContainsFunc(in.shutdowns, func(s shutdown) bool { return s.leader == id })
 }
 
 // limitShutdown makes the i-th fault begin after a timeout, unless it has begun by then.
