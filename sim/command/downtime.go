@@ -44,7 +44,7 @@ func (o *downtimeOptions) run(sh *shell, operands []string) (int, error) {
 	if name == "" {
 		s, err = loadEtcdFailover(set)
 	} else if s, err = sh.load(name, set); err == nil {
-		s, err = load(name, append(set, downtime.Crash(s.Scenario)...))
+		s, err = loadLeniently(name, append(set, downtime.Crash(s.Scenario)...))
 	}
 	if err == nil {
 		err = requireFixed(s)

@@ -54,7 +54,7 @@ func TestGroupsWithClients(t *testing.T) {
 	}
 }
 
-func TestWarningsOfWhatCannotApply(t *testing.T) {
+func TestErrorsForWhatCannotApply(t *testing.T) {
 	const (
 		steps = "step = [{do = 'timeout', node = 'n1'}]\n"
 		late  = "workload.script = [{at = '90s', client = 'c1', get = 'x'}, " +
@@ -81,7 +81,6 @@ func TestWarningsOfWhatCannotApply(t *testing.T) {
 		"expect.max_change_time = '1s'\nfault = [{at = '1s', do = 'add_node'}]": 0,
 
 		late:                       0,
-		late + "duration = '1m'":   1,
 		late + "duration = '100s'": 0,
 		late + "fault = [{at = '70s', do = 'heal'}]": 0,
 		scenario.VersionLine() + late:                0,
@@ -90,8 +89,8 @@ func TestWarningsOfWhatCannotApply(t *testing.T) {
 		duplicate + "workload.retry = '50ms'": 0,
 	} {
 		s, err := scenario.Read(scenario.Input{Data: []byte(file)})
-		if err != nil || len(toml.WarningsOf(s)) != want {
-			t.Errorf("%s: error %v and warnings %v, want %d", file, err, toml.WarningsOf(s), want)
+		if countErrors(err) != want || toml.WarningsOf(s) != nil {
+			t.Errorf("%s: got the errors %v and the warnings %v, want %d errors", file, err, toml.WarningsOf(s), want)
 		}
 	}
 }
@@ -104,5 +103,12 @@ func TestWarningOfAShortenedScript(t *testing.T) {
 		if err != nil || len(toml.WarningsOf(s)) != want {
 			t.Errorf("duration = %s: error %v and warnings %v, want %d", duration, err, toml.WarningsOf(s), want)
 		}
+	}
+}
+
+func TestWarningOfARequestAfterAStatedDuration(t *testing.T) {
+	const file = "duration = '1m'\nworkload.script = [{at = '90s', client = 'c1', get = 'x'}]"
+	if s, err := scenario.Read(scenario.Input{Data: []byte(file)}); err != nil || len(toml.WarningsOf(s)) != 1 {
+		t.Errorf("got the error %v and the warnings %v, want one warning", err, toml.WarningsOf(s))
 	}
 }

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"slices"
+	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
@@ -134,18 +135,29 @@ func checkMessage(r *toml.Reader, n *toml.Node, e *network.Exception) {
 	}
 }
 
-// warnOfLostCopies warns of the duplicates that clients without sessions never meet. A rate of
+// checkLostCopies reports the duplicates that clients without sessions never meet. A rate of
 // duplicates still applies between servers, so it gets a warning only if sessions are turned off.
-func warnOfLostCopies(r *toml.Reader, root *toml.Node, s *Scenario) {
+func checkLostCopies(r *toml.Reader, root *toml.Node, s *Scenario) {
 	c := &s.Cluster
 	if c.Client.UsesSessions() || s.generate {
 		return
 	}
 	const why = "the network duplicates the messages of a client only in a session"
+	report := func(table string, i int) {
+		if n := root.Child(table).Children[i].Child("do"); isChosen(r, root, n) {
+			ineffective(r, n, strings.Fields(sessionKeys)...)(n.At, "%v has no effect (%s); turn "+
+				"on workload.retry and workload.sessions, or remove this [[%s]]",
+				n.Value, why, table)
+		}
+	}
 	for i, e := range c.Network.Exceptions {
-		n := root.Child("message").Children[i].Child("do")
-		if e.Do == network.Copy && e.From.Client+e.To.Client != 0 && isChosen(r, root, n) {
-			r.Warnf(n.At, "copy has no effect (%s)", why)
+		if e.Do == network.Copy && e.From.Client+e.To.Client != 0 {
+			report("message", i)
+		}
+	}
+	for i := range c.Faults {
+		if f := &c.Faults[i]; f.Do == record.Duplicate && len(f.NamedClients()) > 0 {
+			report("fault", i)
 		}
 	}
 	duplicates := c.Network.Duplicate != 0 || c.Ranges.Duplicate.Max != 0

@@ -5,31 +5,22 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/testutil/golden"
 )
 
 func warningsOfText(t *testing.T, text string, overrides ...string) []Mistake {
 	t.Helper()
-	in := Input{Name: "test.toml", Data: []byte(text)}
-	for _, override := range overrides {
-		a, err := ParseAssignment(override, "-set")
-		if err != nil {
-			t.Fatal(err)
-		}
-		in.Set = append(in.Set, a)
+	errs, warnings := problemsOf(inputOfText(t, text, overrides...))
+	if errs != nil {
+		t.Fatalf("%s\nwith %v: %v", text, overrides, errs)
 	}
-	s, err := Read(in)
-	if err != nil {
-		t.Fatalf("%s\nwith %v: %v", text, overrides, err)
-	}
-	return toml.WarningsOf(s)
+	return warnings
 }
 
-func TestNeeds_WarnUntilMet(t *testing.T) {
+func TestNeeds_ErrorUntilMet(t *testing.T) {
 	const regions = "regions = {n1 = 'us', n2 = 'eu'}\n"
 	const link = "network.link = [{between = ['us', 'eu'], latency = '40ms'}]\n"
-	var warned []string
+	var reported []string
 	for _, test := range []struct {
 		text     string
 		remedies []string // each meets the need by itself
@@ -58,15 +49,18 @@ func TestNeeds_WarnUntilMet(t *testing.T) {
 		{"num_clients = 0\nexpect.max_cost.p99 = '1ns'", []string{"num_clients=1", "expect.max_cost={elections=1}"}},
 		{"num_clients = 0\nexpect.max_cost.messages = 1", []string{"num_clients=1"}},
 		{"num_clients = 0\nexpect.max_unavailable = '1s'", []string{"num_clients=1"}},
+		{"workload = {retry = '1s', retry_max = '9s'}\nfault = [{at = '1s', do = 'crash', node = 'n1'}]", []string{
+			"workload.route=discover", "workload.retry_max=off", "fault=[]",
+			"fault=[{at='0s',do='slow_cpu',node='n1',by='1ms'}]"}},
 		{"expect.max_stale = '1s'", []string{"raft.reads=stale", "raft.reads=any"}},
 		{"expect.max_change_time = '1s'", []string{"fault=[{at='1s',do='add_node'}]", "nemesis.every=1s"}},
 	} {
-		got := warningsOfText(t, test.text)
+		got, _ := problemsOf(inputOfText(t, test.text))
 		if len(got) != 1 {
-			t.Errorf("%s\ngot the warnings %v, want one", test.text, got)
+			t.Errorf("%s\ngot the errors %v, want one", test.text, got)
 			continue
 		}
-		warned = append(warned, got[0].Text)
+		reported = append(reported, got[0].Text)
 		golden.Printf(t, "%s", got[0].Text)
 		for _, remedy := range test.remedies {
 			if got := warningsOfText(t, test.text, remedy); len(got) > 0 {
@@ -80,7 +74,7 @@ func TestNeeds_WarnUntilMet(t *testing.T) {
 		}
 	}
 	for _, need := range needs {
-		if !slices.ContainsFunc(warned, func(text string) bool { return strings.HasSuffix(text, need.what) }) {
+		if !slices.ContainsFunc(reported, func(text string) bool { return strings.Contains(text, need.what) }) {
 			t.Errorf("no case shows that %s needs %s", need.key, need.what)
 		}
 	}

@@ -8,12 +8,12 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 )
 
-// applyOverrides applies set to a document, and warns if that changes the meaning of a client's
+// applyOverrides applies set to a document, and reports if that changes the meaning of a client's
 // name.
 func applyOverrides(r *toml.Reader, root *toml.Node, set []Assignment) {
 	before := clientLoads(root)
 	r.Assign(root, set)
-	warnOfRenumbering(r, root, before)
+	checkRenumbering(r, root, before)
 }
 
 // clientLoads describes the load of each client in a document, starting with c1. It returns nil if
@@ -38,9 +38,9 @@ func clientLoads(root *toml.Node) []string {
 	return loads
 }
 
-// warnOfRenumbering warns if the file names a client that an override has moved to another load.
-// before is the result of [clientLoads] without the overrides.
-func warnOfRenumbering(r *toml.Reader, root *toml.Node, before []string) {
+// checkRenumbering reports an error if the file names a client that an override has moved to
+// another load. before is the result of [clientLoads] without the overrides.
+func checkRenumbering(r *toml.Reader, root *toml.Node, before []string) {
 	after := clientLoads(root)
 	if slices.Equal(before, after) {
 		return
@@ -57,8 +57,8 @@ func warnOfRenumbering(r *toml.Reader, root *toml.Node, before []string) {
 		if table.Key == "regions" {
 			remedy = "remove the pool's clients from [regions], and set region in the pool"
 		}
-		r.Warnf(n.At, "an override renumbers the clients, so c%d belongs to %s, not to %s; %s",
-			number, after[number-1], before[number-1], remedy)
+		ineffective(r, n)(n.At, "an override renumbers the clients, so c%d belongs to %s, not to "+
+			"%s; %s", number, after[number-1], before[number-1], remedy)
 	}
 }
 

@@ -12,7 +12,6 @@ func TestMaxChangeTime(t *testing.T) {
 		key      = "expect.max_change_time"
 	)
 	for _, test := range []struct{ faults, limit, unmet string }{
-		{"", "1ns", ""},
 		{add, "500ms", ""},
 		{add, "10ms", key},
 		{expires, "40ms", key}, // abandoned at the second attempt, after 50ms

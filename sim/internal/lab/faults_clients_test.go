@@ -74,7 +74,8 @@ func TestFaultsOfOneClient(t *testing.T) {
 		{`at = "1002ms", for = "2s", do = "power_loss", nodes = ["n3", "c1"]`, "c1 unknown 1.002s", hasA},
 		{`at = "1002ms", for = "2s", do = "pause", node = "c1"`, "c1 ok 3.002s", hasA},
 	} {
-		s := parse(t, "s", scripted(clientBase+faults(test.fault), appendOfC1, getOfC2))
+		// Only a saved scenario may have the duplicate.
+		s := parse(t, "s", scenario.VersionLine()+scripted(clientBase+faults(test.fault), appendOfC1, getOfC2))
 		want := []string{test.first, test.second}
 		if got := recordRun(t, s, 1).returns(); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", test.fault, got, want)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -98,7 +99,13 @@ func (g *Generator) agrees(s *scenario.Scenario, path string, a scenario.Assignm
 			return a.String() == b.String() && a.Begins() == b.Begins()
 		})
 	}
-	changed, err := scenario.Find(path, a)
+	in, err := scenario.Named(path)
+	if err != nil {
+		return false
+	}
+	in.Set = []scenario.Assignment{a}
+	toml.Tolerate(&in) // another setting may supply what a needs
+	changed, err := scenario.Read(in)
 	return err == nil && bytes.Equal(resolved(changed.Scenario), resolved(s))
 }
 

@@ -67,7 +67,9 @@ func originalOf(s *scenario.Scenario, saved scenario.Saved, seed uint64) *scenar
 		return nil
 	}
 	protocol := "protocol = " + toml.Quote(s.Cluster.Server.Protocol) + "\n"
-	origin, err := scenario.Parse("", []byte(protocol+saved.Origin))
+	in := scenario.Input{Data: []byte(protocol + saved.Origin)}
+	toml.Tolerate(&in)
+	origin, err := scenario.Read(in)
 	if err != nil {
 		return nil
 	}

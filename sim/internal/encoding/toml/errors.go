@@ -64,6 +64,16 @@ func (w Warnings) list() []Mistake { return w }
 // WarningsOf returns the [Warnings] that v embeds.
 func WarningsOf(v interface{ list() []Mistake }) []Mistake { return v.list() }
 
+// Leniency is true for an input in which a value that cannot take effect is only a warning. A
+// public type can embed it under an unexported alias, so that only [Tolerate] can set it.
+type Leniency bool
+
+func (l *Leniency) tolerate() { *l = true }
+
+// Tolerate sets the [Leniency] that v embeds. It is for an input that the simulator has composed,
+// and that the user therefore cannot correct.
+func Tolerate(v interface{ tolerate() }) { v.tolerate() }
+
 // A Mistake is a single error in a file or assignment.
 type Mistake struct {
 	Source string // file name, or an assignment such as -set network.loss=2

@@ -31,6 +31,8 @@ func ClusterOf(s scenario.Resolved) (set []string) {
 	s.Cluster.RemovePools()
 	var tables []string
 	changed := s.Changed()
+	// These two settings take effect only with a suitable route.
+	needsRoute := s.Cluster.Client.RetryMax != 0 || s.Cluster.Server.Raft.FollowerReads
 	for _, one := range s.Settings() {
 		table := strings.Trim(one.Table, "[]")
 		path := one.Path()
@@ -39,6 +41,8 @@ func ClusterOf(s scenario.Resolved) (set []string) {
 		// of clients, including those of its pools.
 		case path == "num_clients" && len(s.Cluster.Network.Places) > 0:
 			set = append(set, fmt.Sprintf("%s=%d", path, s.Cluster.Clients))
+		case path == "workload.route" && needsRoute:
+			set = append(set, path+"="+one.Value)
 		case !isClusterKey(path):
 		case strings.HasPrefix(one.Table, "[["):
 			if !slices.Contains(tables, table) {

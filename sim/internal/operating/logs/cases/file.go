@@ -81,7 +81,7 @@ func (c *Case) body() string {
 	length := c.end.Sub(c.start).Truncate(time.Second) + time.Second
 	// The load makes a server that misses heartbeats fall behind before it starts an election.
 	rate := int(min(max(20*time.Second/c.election, 2), 20))
-	f.WriteString(scenario.VersionLine())
+	f.WriteString(scenario.VersionLine() + marker.WrittenByRead)
 	f.set("num_nodes", c.size, unknownUnless(c.counted, "no line lists the voters"))
 	f.set("num_clients", clients, "")
 	f.set("duration", length, "")
