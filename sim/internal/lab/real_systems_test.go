@@ -299,3 +299,31 @@ func TestRemovedLeader(t *testing.T) {
 		}
 	}
 }
+
+// TestShutdownDelay compares a planned stop with those of Vault, which took 558ms to 603ms.
+func TestShutdownDelay(t *testing.T) {
+	const stop = steadyLoad + `raft = {graceful_shutdown = true, shutdown_delay = "500ms"}
+fault = [{at = "2s", do = "restart", node = "leader", for = "1s"}]`
+	for seed := range uint64(5) {
+		_, r := recordsOf(t, stop, seed+1)
+		if r.Status != Pass || r.Unavailable < 500*vtime.Millisecond || r.Unavailable > 700*vtime.Millisecond {
+			t.Errorf("seed %d: %v, unavailable for %v; want a pass, and 500ms to 700ms", seed+1, r.Status, r.Unavailable)
+		}
+	}
+}
+
+func TestUnmodeledStalls(t *testing.T) {
+	const stall = `{at = "2s", do = "stall_disk", for = "2s", node = `
+	for more, want := range map[string]Status{
+		`fault = [` + stall + `"leader"}]`:                                   Undecided,
+		`fault = [` + stall + `"follower"}]`:                                 Pass,
+		`fault = [` + stall + `"leader"}]` + "\nstorage.fsync_blocks = true": Pass,
+		`raft.first_leader = "n1"
+		fault = [{at = "1s", do = "slow_disk", node = "n2", by = "5ms", for = "2s"},
+			{at = "2s", do = "transfer_leader", node = "n2"}]`: Undecided,
+	} {
+		if _, r := recordsOf(t, steadyLoad+"storage.unmodeled_stalls = true\n"+more, 1); r.Status != want {
+			t.Errorf("%s: got %v, want %v", more, r.Status, want)
+		}
+	}
+}
