@@ -307,7 +307,8 @@ fault = [{at = "2s", do = "restart", node = "leader", for = "1s"}]`
 	for seed := range uint64(5) {
 		_, r := recordsOf(t, stop, seed+1)
 		if r.Status != Pass || r.Unavailable < 500*vtime.Millisecond || r.Unavailable > 700*vtime.Millisecond {
-			t.Errorf("seed %d: %v, unavailable for %v; want a pass, and 500ms to 700ms", seed+1, r.Status, r.Unavailable)
+			t.Errorf("seed %d: %v, unavailable for %v; want a pass, and 500ms to 700ms",
+				seed+1, r.Status, r.Unavailable)
 		}
 	}
 }

@@ -61,15 +61,20 @@ func rankOf(key []byte) int {
 // show. That spares the records that are still as a server has written them.
 func (c *canonicalizer) normalize(line []byte) []byte {
 	at := bytes.IndexByte(line, '{')
-	if at < 0 || !bytes.Contains(line[at:], []byte(`level"`)) ||
-		len(line) <= maxSample && isCompact(line[at:]) {
+	if at < 0 {
+		return line
+	}
+	object := line[at:]
+	hasLevel := bytes.HasPrefix(object, []byte(`{"level"`)) ||
+		bytes.Contains(object, []byte(`level"`))
+	if !hasLevel || len(line) <= maxSample && isCompact(object) && !hasOptionalEscape(object) {
 		return line
 	}
 	return c.rewrite(line)
 }
 
-// isCompact reports whether an object has no white space and no optional escapes, and its keys up
-// to the error are in order.
+// isCompact reports whether an object has no white space, and its keys up to the error are in
+// order. It may also return false if a string ends with a backslash.
 func isCompact(s []byte) bool {
 	rank := levelRank
 	for i := 0; i < len(s); i++ {
@@ -79,16 +84,14 @@ func isCompact(s []byte) bool {
 			continue
 		}
 		begin := i
-		for i++; i < len(s) && s[i] != '"'; i++ {
-			if s[i] != '\\' {
-				continue
-			}
-			i++
-			if i == len(s) || s[i] == 'u' || s[i] == '/' {
+		for i == begin || s[i-1] == '\\' {
+			n := bytes.IndexByte(s[i+1:], '"')
+			if n < 0 || s[i+n] == '\\' && s[i+n-1] == '\\' {
 				return false
 			}
+			i += n + 1
 		}
-		if i+1 < len(s) && s[i+1] == ':' {
+		if startsWith(s[i+1:], ':') {
 			next := min(rankOf(s[begin:i+1]), errorRank)
 			if next < rank {
 				return false
@@ -97,6 +100,18 @@ func isCompact(s []byte) bool {
 		}
 	}
 	return true
+}
+
+func hasOptionalEscape(s []byte) bool {
+	for {
+		i := bytes.IndexByte(s, '\\')
+		if i < 0 || i+1 == len(s) {
+			return false
+		} else if s[i+1] == 'u' || s[i+1] == '/' {
+			return true
+		}
+		s = s[i+2:]
+	}
 }
 
 // rewrite returns the canonical form of a line that ends with servers' JSON records, and any other

@@ -9,9 +9,11 @@ import (
 
 func TestCanonicalizer_Rewrite(t *testing.T) {
 	for line, want := range map[string]string{
-		`{ "took" : "1\u00b5s", "msg": "a \/ \"b\" \u003e", "level": "warn", "n": [1, {"b": 1, "a": null}] }`: `{"level":"warn","msg":"a / \"b\" >","took":"1µs","n":[1,{"b":1,"a":null}]}`,
+		`{ "took" : "1\u00b5s", "msg": "a \/ \"b\" \u003e", "level": "warn", "n": [1, {"b":1,"a":null}] }`: "" +
+			`{"level":"warn","msg":"a / \"b\" >","took":"1µs","n":[1,{"b":1,"a":null}]}`,
 
-		`n1 | {"@message": "a", "@level": "info"} {"msg": "b", "level": "info"}`: `n1 | {"@level":"info","@message":"a"}{"level":"info","msg":"b"}`,
+		`n1 | {"@message": "a", "@level": "info"} {"msg": "b", "level": "info"}`: "" +
+			`n1 | {"@level":"info","@message":"a"}{"level":"info","msg":"b"}`,
 
 		`{"msg": "cut off", "level": "warn", "a": {"b": 1}`: "",
 		`{"stream": "stderr", "log": "a collector's"}`:      "",
