@@ -302,7 +302,7 @@ func TestRemovedLeader(t *testing.T) {
 
 // TestShutdownDelay compares a planned stop with those of Vault, which took 558ms to 603ms.
 func TestShutdownDelay(t *testing.T) {
-	const stop = steadyLoad + `raft = {graceful_shutdown = true, shutdown_delay = "500ms"}
+	const stop = steadyLoad + `raft = {graceful_shutdown = true, shutdown_delay = "550ms"}
 fault = [{at = "2s", do = "restart", node = "leader", for = "1s"}]`
 	for seed := range uint64(5) {
 		_, r := recordsOf(t, stop, seed+1)
