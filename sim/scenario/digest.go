@@ -20,9 +20,6 @@ func (s *Scenario) Digest() uint64 {
 	world := Scenario{Cluster: s.Cluster}
 	world.Cluster.Client.DropExpectations()
 	world.Cluster.Client.Outlasts = s.Cluster.OutlastsFaults() // otherwise "auto" means 5
-
-	// Earlier releases always dropped the backlog, without a key.
-	world.Cluster.DropsBacklog = false
 	if s.impliedSilence {
 		// The release that saved the run had no silent_crashes key.
 		world.Cluster.Network.SilentCrashes = false
@@ -32,7 +29,10 @@ func (s *Scenario) Digest() uint64 {
 	}
 	settings := world.Settings()
 	left := laterDefaults(settings)
-	settings = slices.DeleteFunc(settings, func(d Setting) bool { return left[idOf(d)] })
+	settings = slices.DeleteFunc(settings, func(d Setting) bool {
+		// Earlier releases always dropped the backlog, without a key.
+		return left[idOf(d)] || d.Path() == "workload.finish_backlog"
+	})
 	quoted := map[string]string{}
 	for i := range settings {
 		spellOut(&settings[i], &world.Cluster.Client, quoted)

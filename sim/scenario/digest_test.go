@@ -2,7 +2,7 @@ package scenario
 
 import "testing"
 
-// TestDigestIsTheSameInEveryRelease checks digests against those that the first release saved.
+// TestDigestIsTheSameInEveryRelease checks digests against those that earlier releases saved.
 func TestDigestIsTheSameInEveryRelease(t *testing.T) {
 	for _, test := range []struct {
 		name, file string
@@ -35,6 +35,9 @@ do = "add_node"
 [nemesis]
 kinds = {crash = 1}
 `, 0x34fba80a0c8462d2},
+		{"an open loop only in a pool", `simulation_version = 21
+workload.pool = [{name = "b", num_clients = 2, arrivals = {rate = 50}}]
+`, 0xd03347cd9c055d1e},
 	} {
 		s, err := Parse(test.name, []byte(test.file))
 		if err != nil {
