@@ -10,8 +10,8 @@ import (
 // timeoutBeats is the number of heartbeats per election timeout in a script.
 const timeoutBeats = 20
 
-// everyTimeout returns the argument to ExpectQuorum that requires every server to step down without
-// a quorum.
+// everyTimeout returns the QuorumHeartbeats that require every server to step down without a
+// quorum.
 func everyTimeout() (heartbeats [raft.MaxServers + 1]uint64) {
 	for id := range heartbeats {
 		heartbeats[id] = timeoutBeats
