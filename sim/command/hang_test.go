@@ -48,7 +48,7 @@ func buildWithBugs(t *testing.T) (binary string, locations map[string]string) {
 		{"raft/snapshot.go", "install", "for s.Index > 0 {}"},
 		{"raft/transfer.go", "onTimeoutNow", "_ = n.log.at(n.log.lastIndex() + 1)"},
 		{"kv/store.go", "execute", `for c.Key == "spin" {}; if c.Key == "deep" { s.execute(c) }; ` +
-			`for all := []Command{}; c.Key == "grow"; { all = append(all, c) }`},
+			`for all := []Command{}; c.Key == "grow"; { all = append(all, *c) }`},
 		{"raft/election.go", "becomeLeader", "for n.CurrentTerm > 1 && n.membership.Members().Len() == 7 {}"},
 	} {
 		source := contents(t, filepath.Join(root, bug.file))
