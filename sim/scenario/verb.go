@@ -62,8 +62,10 @@ var verbs = toml.ValueKind[record.Verb]{
 	Read: func(r *toml.Reader, n *toml.Node) (record.Verb, bool) {
 		name, _ := n.Value.(string)
 		v, known := faultverb.Named(name)
-		if !known {
-			return 0, r.Refuse(n, "%s%s", text.JoinOr(toml.Quoted(verbNames())), suggestVerb(name))
+		if !known { // the list is long, so the suggestion comes first
+			r.Errorf(n.ValueAt, "%s%s, want %s", toml.Describe(n), suggestVerb(name),
+				text.JoinOr(toml.Quoted(verbNames())))
+			return 0, false
 		}
 		return record.Verb(v.Number), true
 	},
