@@ -24,9 +24,9 @@ type Parts struct {
 var shared = Parts{
 	Files: browserDir{}, Page: "views.html", Styles: []string{"page.css"},
 	Scripts: []string{
-		"servers.js", "run.js", "timers.js", "timeline.js", "attempts.js", "links.js", "cluster.js",
-		"progress.js", "events.js", "history.js", "blackbox.js", "whole.js", "controls.js",
-		"cursor.js",
+		"servers.js", "disks.js", "run.js", "timers.js", "timeline.js", "attempts.js", "links.js",
+		"columns.js", "cluster.js", "progress.js", "search.js", "events.js", "history.js",
+		"blackbox.js", "whole.js", "controls.js", "cursor.js",
 	},
 }
 

@@ -39,20 +39,20 @@ class MessageKinds {
   }
 }
 
-// AppliedCommands replaces Logs. It shows the last commands that each server has applied at the cursor.
+// AppliedCommands replaces Logs. It shows the commands that each server has applied at the cursor.
 class AppliedCommands {
   constructor(run, table) {
     this.run = run;
     this.table = table;
+    this.columns = new Columns(table);
     this.first = new Map(); // the first "applied" record by index
     for (const r of run.records) if (r.kind === "applied" && !this.first.has(r.index)) this.first.set(r.index, r);
   }
 
   draw(servers) {
     const all = [...servers].filter(s => s.life !== "absent");
-    const columns = Math.max(4, Math.floor((this.table.parentElement.clientWidth - 64) / 44));
-    const last = Math.max(1, ...all.map(s => s.applied)), first = Math.max(1, last - columns + 1);
-    const indexes = Array.from({ length: last - first + 1 }, (_, i) => first + i);
+    const last = Math.max(1, ...all.map(s => s.applied));
+    const indexes = this.columns.visible(Math.min(...all.map(s => s.start)) + 1, last);
     const head = ["index", ...indexes].map(text => `<th scope="col">${text}</th>`).join("");
     const rows = all.map(server => ({ names: [server.name], look: server.look, cells: this.cells(server, indexes) }));
     const html = `<tr>${head}</tr>` + together(rows).map(row).join("");
@@ -63,9 +63,10 @@ class AppliedCommands {
     if (server.applied && server.applied < indexes[0]) {
       return `<td class="behind" colspan="${indexes.length}">applied through index ${server.applied}</td>`;
     }
-    const recent = new Map(server.log.slice(-indexes.length).map(r => [r.index, r]));
+    const isVisible = r => r.index >= indexes[0] && r.index <= indexes.at(-1);
+    const applied = new Map(server.log.filter(isVisible).map(r => [r.index, r]));
     return indexes.map(index => {
-      if (recent.has(index)) return this.cell(recent.get(index));
+      if (applied.has(index)) return this.cell(applied.get(index));
       if (index > server.applied) return "<td></td>";
       const why = index <= server.start ? "in a snapshot, or applied before the first event shown" : "skipped";
       return `<td class="snapshot" title="${why}">${index <= server.start ? "·" : "–"}</td>`;

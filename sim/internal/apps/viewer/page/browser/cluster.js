@@ -51,6 +51,10 @@ class Ring {
       term.textContent = server.life === "running" ? `${words.Term} ${server.term || (words.Origin ? "?" : 0)}` : server.life;
       log.textContent = server.end ? `${server.commit}/${server.end}` : "";
       if (words.Level) log.textContent = server.applied || "";
+      const isLong = log.textContent.length > 7; // too wide for the circle, so it goes below, and the vote moves down
+      log.setAttribute("y", isLong ? this.radius + 17 : 21);
+      log.classList.toggle("gave", isLong);
+      vote.setAttribute("y", this.radius + (isLong ? 29 : 21));
       if (words.Level && server.look === "running") term.textContent = "";
       vote.textContent = server.vote ? `${words.VoteFor} ${server.vote}` : "";
       const countdown = $("timers").checked && this.run.timers.running(server, event, moment);
@@ -81,24 +85,23 @@ class Ring {
   }
 }
 
-// Logs shows the last entries of each server's log at the cursor.
+// Logs shows each server's log at the cursor.
 class Logs {
   constructor(run, table) {
     this.run = run;
     this.table = table;
+    this.columns = new Columns(table);
   }
 
   draw(servers, event) {
     const all = [...servers].filter(s => s.life !== "absent" && s.life !== "gone");
-    const columns = Math.max(4, Math.floor((this.table.parentElement.clientWidth - 64) / 44));
     const [leader] = all.filter(s => s.role === "leader").sort((a, b) => b.term - a.term);
     const progress = all.map(s => leader && this.run.progress.at(leader.name, s.name, event));
     const hasProgress = progress.some(Boolean);
     const last = Math.max(1, ...all.map(s => s.end), hasProgress ? leader.end + 1 : 0);
-    const first = Math.max(1, last - columns + 1);
-    const indexes = Array.from({ length: Math.min(columns, last - first + 1) }, (_, i) => first + i);
+    const indexes = this.columns.visible(Math.min(...all.map(s => s.start)) + 1, last), [first] = indexes;
     const key = JSON.stringify([indexes[0], indexes.length, progress]) +
-      all.map(s => [s.name, s.look, s.commit, s.applied, s.start, s.last, s.log.at(-1)?.entry_term,
+      all.map(s => [s.name, s.look, s.commit, s.applied, s.base, s.start, s.last, s.log.at(-1)?.entry_term,
         ...[...s.accepted].map(([slot, { term }]) => [slot, term])]);
     if (key === this.key) return;
     this.key = key;
@@ -122,7 +125,8 @@ class Logs {
   }
 
   cell(server, index) {
-    if (index <= server.start) return `<td class="snapshot" title="compacted into a snapshot">·</td>`;
+    if (index <= server.base) return `<td class="snapshot" title="compacted into a snapshot">·</td>`;
+    if (index <= server.start) return `<td class="snapshot" title="appended before the first event shown">…</td>`;
     const entry = server.entry(index);
     if (!entry) return this.acceptance(server.accepted.get(index));
     const state = index <= server.applied ? "applied" : index <= server.commit ? "committed" : "open";

@@ -18,11 +18,22 @@ const keys = {
   t: ["show or hide election timers", () => $("timers").click()],
   Home: ["first event", page => page.goToEvent(page.run.records[0].event)],
   End: ["last event", page => page.goToEvent(page.run.records.at(-1).event)],
-  "/": ["search the timeline", () => $("filter").focus()],
+  "/": ["search the timeline", () => focusSearch()],
   "?": ["show keyboard shortcuts", () => $("help").showModal()],
 };
 
 const keyNames = { " ": "space", ArrowRight: "→", ArrowLeft: "←" };
+
+// timelineKeys has the help text of the keys that apply in the timeline and its search box.
+const timelineKeys = {
+  "↓": "next line of the timeline", "↑": "previous line of the timeline",
+  Enter: "next match of the search", "Shift+Enter": "previous match of the search",
+};
+
+function focusSearch() {
+  $("filter").focus();
+  $("filter").closest("section").scrollIntoView({ block: "nearest" });
+}
 
 function zoom(page, factor) {
   const { scale } = page.timeline, inSight = page.moment >= scale.from && page.moment <= scale.to;
@@ -53,13 +64,15 @@ function listenToKeys(page) {
     }
     if (typing || event.ctrlKey || event.metaKey || event.altKey || $("help").open) return;
     if (event.key === " " && at.matches("button, summary, input")) return;
+    if (at === $("columns") && /^Arrow/.test(event.key)) return; // it scrolls
     const key = keys[event.key];
     if (!key) return;
     event.preventDefault();
     key[1](page);
   });
-  $("keys").innerHTML = Object.entries(keys)
-    .map(([key, [words]]) => `<dt><kbd>${keyNames[key] || key}</kbd></dt><dd>${words}</dd>`).join("");
+  const help = Object.entries(keys).map(([key, [words]]) => [keyNames[key] || key, words]);
+  $("keys").innerHTML = [...help, ...Object.entries(timelineKeys)]
+    .map(([key, words]) => `<dt><kbd>${key}</kbd></dt><dd>${words}</dd>`).join("");
 }
 
 // allowButtons disables the buttons that have no effect at the cursor.
@@ -85,10 +98,9 @@ function listenToButtons(page) {
     page.story.filter(event.target.value);
     page.changed();
   });
-  $("filter").addEventListener("keydown", event => {
-    if (event.key === "Enter") page.story.step(event.shiftKey ? -1 : 1);
-  });
-  $("story").addEventListener("keydown", event => {
+  $("columns").addEventListener("scroll", () => { if (page.logs.columns.isScrolled) page.changed(); });
+  $("story").closest("section").addEventListener("keydown", event => {
+    if (event.key === "Enter") return page.story.find(event.shiftKey ? -1 : 1);
     const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (!by) return;
     event.preventDefault();
@@ -167,8 +179,9 @@ function describe(run, { message, request, fault, timer, tooltip }) {
   const answer = request.answer ? ` (${request.answer})` : "";
   const effect = request.wrong ? "not linearizable" : run.presenter.effectOf(request);
   const { length } = request.attempts.all, late = lateness(request.record);
+  const latency = request.to - request.from + (request.record.waited_ns ?? 0) / 1e6; // as in metrics.DueAt
   return `${request.who} ${request.words}: ${run.outcomes[request.outcome]}${answer} ` +
-    `after ${roundedDuration(request.to - request.from)}${length > 1 ? ` and ${length} attempts` : ""}` +
+    `after ${roundedDuration(latency)}${length > 1 ? ` and ${length} attempts` : ""}` +
     `${late && "; sent " + late}; ${effect}`;
 }
 

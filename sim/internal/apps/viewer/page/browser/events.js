@@ -6,15 +6,16 @@ class Story {
   static pitch = 24; // pixels of scrolling per line, and the minimum height of a line
   static context = 4; // lines shown before the current one after a jump
 
-  constructor(list, choose) {
+  constructor(list, page) {
     this.list = list;
-    this.choose = choose;
+    this.page = page;
+    this.chosen = null; // the line that the user has selected, while the cursor is at its event
     this.track = list.appendChild(document.createElement("div"));
     this.rows = this.track.appendChild(document.createElement("ol"));
     list.addEventListener("scroll", () => this.draw());
     this.rows.addEventListener("click", event => {
       const row = event.target.closest("li");
-      if (row) choose(this.shown[row.value - 1]);
+      if (row) this.choose(this.shown[row.value - 1]);
     });
   }
 
@@ -24,6 +25,7 @@ class Story {
     const cut = lines.findIndex(line => line.cut);
     this.lines = lines.filter(line => !line.cut);
     this.brief = cut < 0 ? null : lines.slice(0, cut + 1);
+    if (!lines.includes(this.chosen)) this.chosen = null;
     this.filter($("filter").value);
   }
 
@@ -34,18 +36,32 @@ class Story {
     this.width = null; // goTo measures the lines
   }
 
-  filter(words) {
-    const parts = words.toLowerCase().split(/\s+/).filter(Boolean);
-    this.show((!parts.length && this.brief || this.lines).filter(line => {
-      const text = (line.who + " " + line.what).toLowerCase();
-      return parts.every(part => text.includes(part));
-    }));
+  filter(query) {
+    const matches = matcherOf(query);
+    this.isFiltered = query.trim() !== "";
+    this.show(this.isFiltered ? this.lines.filter(line => matches(line.who + " " + line.what)) : this.brief || this.lines);
+    const { length } = this.shown;
+    $("matches").textContent = this.isFiltered ? `${length} ${length === 1 ? "match" : "matches"}` : "";
   }
 
-  // goTo highlights and scrolls to the last line at or before an event.
+  // choose moves the cursor to a line, which may be one of several of its event.
+  choose(line) {
+    this.chosen = line.cut ? null : line;
+    this.page.goToEvent(line.event);
+  }
+
+  // indexAt returns the index of the chosen line, or else of the last line at or before an event.
+  indexAt(event) {
+    const last = before(this.shown, line => line.event <= event) - 1;
+    const chosen = this.chosen?.event === event ? this.shown.lastIndexOf(this.chosen, last) : -1;
+    return chosen < 0 ? last : chosen;
+  }
+
+  // goTo highlights and scrolls to the line of an event.
   goTo(event) {
     if (this.brief && event >= this.brief.at(-1).event) this.tell(this.lines);
-    const current = before(this.shown, line => line.event <= event) - 1, { list } = this;
+    if (this.chosen?.event !== event) this.chosen = null;
+    const current = this.indexAt(event), { list } = this;
     if (current === this.current && list.offsetWidth === this.width) return;
     const top = this.top;
     if (list.offsetWidth !== this.width) this.measure();
@@ -75,8 +91,15 @@ class Story {
 
   // step moves to the next or previous line.
   step(by) {
-    const line = this.shown[this.current + by];
+    const line = this.shown[this.indexAt(this.page.event) + by];
     if (line) this.choose(line);
+  }
+
+  // find moves to the next or previous match, and wraps around.
+  find(by) {
+    if (!this.isFiltered) return this.step(by);
+    const { shown, page: { event } } = this, at = this.indexAt(event), isAtMatch = shown[at]?.event === event;
+    if (shown.length) this.choose(shown.at((by < 0 && !isAtMatch ? at : at + by) % shown.length));
   }
 
   // first returns the first line of an event, if any.
@@ -222,8 +245,9 @@ function mergeBlocked(records) {
 }
 
 function writeEvent(run, list, records) {
-  list.innerHTML = mergeBlocked(records).slice(0, 60).map(record => {
+  const all = mergeBlocked(records), shown = all.slice(0, 60), more = all.length - shown.length;
+  list.innerHTML = shown.map(record => {
     const { who, kind, what } = sentence(run, record);
     return `<li data-kind="${record.kind}"><b>${escaped(who)}</b> <i>${kind}</i> ${escaped(what)}</li>`;
-  }).join("");
+  }).join("") + (more ? `<li><i>and ${counted(more, "more record")}</i></li>` : "");
 }

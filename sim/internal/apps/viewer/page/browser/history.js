@@ -68,10 +68,14 @@ class KeyHistory {
     this.drawn = key + "/" + event;
     const next = before(all, r => r.record.event <= event);
     const first = Math.max(0, Math.min(next + 2, all.length) - KeyHistory.nearby);
+    const focused = this.bars?.get(document.activeElement);
     const shown = this.isSmall ? all
-      : all.filter((r, i) => r.role || r.wrong || i >= first && i < first + KeyHistory.nearby);
+      : all.filter((r, i) => r.role || r.wrong || r === focused || i >= first && i < first + KeyHistory.nearby);
     $("shown").textContent = `${shown.length} of ${all.length}, in the order of their invocations and responses`;
     this.drawBars(shown, event);
+    const buttons = [...$("history").querySelectorAll("button")];
+    this.bars = new Map(buttons.map((button, i) => [button, shown[i]]));
+    buttons[shown.indexOf(focused)]?.focus({ preventScroll: true });
     $("conflict").innerHTML = all.filter(r => r.role).map(r =>
       `<li data-role="${r.role}"><b>${KeyHistory.roles[r.role]}</b> ${escaped(this.sentence(r))} ` +
       `<code>${escaped(r.response ?? "")}</code></li>`).join("");

@@ -66,10 +66,10 @@ function inWords(moment, precision = 0.001, longest = moment) {
   return (Math.floor(value * 10 ** digits + floatError) / 10 ** digits).toFixed(digits) + unit;
 }
 
-// roundedDuration formats a duration with three significant digits.
+// roundedDuration formats a duration with three significant digits. Like the terminal, it rounds whole nanoseconds.
 function roundedDuration(ms) {
-  const [value, unit] = ms >= 999.5 ? [ms / 1000, "s"] : [ms, "ms"];
-  return Number(value.toPrecision(3)) + unit;
+  const ns = Math.round(ms * 1e6), step = 10 ** Math.max(0, String(ns).length - 3), rounded = Math.round(ns / step) * step;
+  return rounded >= 1e9 ? rounded / 1e9 + "s" : rounded / 1e6 + "ms";
 }
 
 const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
