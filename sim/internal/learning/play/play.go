@@ -68,8 +68,8 @@ func Write(w io.Writer, s Scenario, p Program) error {
 		Scripts: []string{
 			"simulator.js", "verdict.js", "editor.js", "past.js", "values.js", "settings.js",
 			"seek.js", "small.js", "bugs.js", "lessons.js", "teacher.js", "acts.js", "menu.js",
-			"here.js", "shadow.js", "knife.js", "share.js", "serverlogs.js", "hands.js",
-			"main.js",
+			"here.js", "shadow.js", "knife.js", "share.js", "file.js", "seed.js",
+			"serverlogs.js", "hands.js", "main.js",
 		},
 	}, map[string]any{
 		"Scenario": s,

@@ -10,7 +10,7 @@ class Bugs {
     $("bug").addEventListener("change", () => { this.missing = ""; page.change(false); });
     $("harm").addEventListener("click", () => {
       const { name, case: text } = this.chosen;
-      page.begin({ name, text, seed: "1", bug: name });
+      page.begin({ name, text, seed: "1", followsText: true, bug: name });
       $("bug").focus(); // the clicked button will be hidden
     });
   }

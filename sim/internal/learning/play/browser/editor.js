@@ -2,6 +2,7 @@
 
 class Editor {
   static most = 3000; // maximum number of lines to highlight, for speed
+  static lowest = 200; // minimum height in pixels
 
   constructor(changed) {
     this.field = $("text");
@@ -16,8 +17,15 @@ class Editor {
 
   get text() { return this.field.value; }
 
+  // Setting the text keeps the caret in front of the same text, if that remains.
   set text(text) {
-    this.field.value = text;
+    const { field } = this, { value: old, selectionEnd: caret, scrollTop } = field, rest = old.slice(caret);
+    const at = text.endsWith(rest) ? text.length - rest.length : Math.min(caret, beginning(old, text));
+    field.value = text;
+    if (document.activeElement === field) {
+      field.setSelectionRange(at, at);
+      field.scrollTop = scrollTop;
+    }
     this.draw();
   }
 
@@ -36,11 +44,22 @@ class Editor {
     this.wrong = new Map(mistakes.map(m => [m.line, m]));
     $("mistakes").replaceChildren(...mistakes.map(mistake => this.item(mistake)));
     this.draw();
+    this.reveal($("mistakes"));
   }
 
   // warn lists the warnings as links to their lines.
   warn(warnings) {
     $("warnings").replaceChildren(...warnings.map(w => this.item({ ...w, text: "warning: " + w.text })));
+    this.reveal($("warnings"));
+  }
+
+  // reveal brings a list of errors or warnings below the editor into view. It shortens the editor, unless that could
+  // hide the line that the user is typing.
+  reveal(list) {
+    if (!list.children.length) return;
+    if (document.activeElement === this.field) return list.scrollIntoView({ block: "nearest" });
+    const box = this.field.parentElement, excess = list.getBoundingClientRect().bottom + 8 - innerHeight;
+    if (excess > 0) box.style.height = Math.max(Editor.lowest, box.offsetHeight - excess) + "px";
   }
 
   // item returns the list item of an error or a warning.

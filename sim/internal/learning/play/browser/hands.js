@@ -15,36 +15,14 @@ Object.assign(keys, {
   m: ["drop, delay, or duplicate the current message", page => page.askEvent()],
   "/": ["search the timeline", page => {
     if (!$("filter").checkVisibility()) page.lessons.showControls(true);
-    $("filter").focus();
+    focusSearch();
   }],
 });
-
-// word quotes a name for a shell, as sim does.
-function word(name) {
-  if (/^[\w./+=,:@%-]+$/.test(name)) return name;
-  if (name.includes("'") && !/["$`!\u201c-\u201e]|\\(\\|$)/.test(name)) return `"${name}"`;
-  return `'${name.replaceAll("'", `'\\''`)}'`;
-}
 
 function listenToHands(page) {
   const buttons = {
     undo: () => page.go(-1), redo: () => page.go(1),
-    link: async () => {
-      await page.running; // the URL is updated after the run
-      if (!page.shown) return page.say("There is no run to link to yet.", "no-run");
-      if (!page.shown.packed) {
-        return page.say("This scenario is too long for a link. Save it and send the file instead.", "too-long");
-      }
-      await navigator.clipboard.writeText(location.href);
-      page.say("Link copied. The part after # reproduces this run in any copy of this page.", "copied");
-    },
-    scenario: () => {
-      const { name, text, seed, bug } = page.state;
-      const comment = bug &&
-        `# To run this scenario with the bug injected: sim play ${word(name + ".toml")} -bug ${bug}\n`;
-      page.patcher.apply({ text }, assignment("", "seed", quoted(seed)),
-        seeded => save(name + ".toml", "text/plain", comment + (seeded || text)));
-    },
+    link: () => copyLink(page), scenario: () => saveScenario(page),
     picture: async () => {
       await page.running; // the simulator handles one call at a time
       if (!page.shown) return page.say("There is no run to save as SVG yet.");

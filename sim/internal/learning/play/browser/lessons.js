@@ -121,21 +121,26 @@ function isSameBut(key, text, first) {
 // allowsForDrift reports whether leases allow for the drift of the clocks in lesson 6.
 const allowsForDrift = ({ values }) => parseFloat(valueIn(values, "clock", "rho")) >= 0.5;
 
-// Each lesson has a description (see), a task, a hint, and a success test (done). The page shows learned after a
-// success. After a failure it shows the first explanation in missed whose condition holds; a condition may return a
-// record to link to. controls lists the optional controls that the lesson needs, and view is the argument of
-// Play.lookAround. A lesson that isAboutElections shows no logs.
+// Each lesson has a description (see), a task, a hint, and a success test (done). The page shows learned, a text or
+// a function of the run, after a success. After a failure it shows the first explanation in missed whose condition
+// holds; a condition may return a record to link to. controls lists the optional controls that the lesson needs, and
+// view is the argument of Play.lookAround. A lesson that isAboutElections shows no logs, and one that followsLeader
+// uses actOnAnyLeader.
 const lessons = [
   { title: "1. Leader election", name: "election", text: leaderless, seed: "42", controls: ["seed"],
-    view: { moment: 0, span: 600, plays: true }, isAboutElections: true,
+    view: { moment: 0, span: 600, plays: true }, isAboutElections: true, followsLeader: true,
     see: `The cluster starts without a leader. Each server waits for a random election timeout, shown in purple.
       The first server to time out becomes a candidate and requests votes. With three of the five votes it is the
       leader, and its heartbeats, the gray dots in the ring, keep resetting the other timers.`,
     task: "Replace the elected leader with another server.",
     hint: "Wait until a leader is elected. Then press its button next to “Act at the cursor”, and choose Crash.",
     done: ({ run }) => successor(run),
-    learned: `The heartbeats stopped, so the followers' timers ran down, and one of them timed out and won the
-      election. Timeouts are randomized (§5.2), so the winner depends on the seed. Try other seeds.`,
+    learned: ({ run, values }) => run.faults.all.some(f => f.verb === "stand" && f.event <= successor(run).event)
+      ? `You forced a timeout, so a server became a candidate without waiting for its timer. Normally the leader's
+        heartbeats prevent that. To see the timers run down, press Undo and crash the leader instead.`
+      : `Followers stopped receiving heartbeats, so their timers ran down, and one of them timed out and won the
+        election. Timeouts are randomized (§5.2), so the winner depends on the seed.` +
+        (/^node = "leader"/m.test(values) ? " Try other seeds." : ""),
     missed: [
       [crashedLeader, "the run ended without electing a different leader. Crash the leader earlier."],
       [happened("crashed"), "the server that crashed was not the leader at that time."],

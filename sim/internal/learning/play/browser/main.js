@@ -9,7 +9,11 @@ class Play extends Page {
     super();
     this.simulator = new Simulator(compiled());
     this.name = document.body.dataset.name;
-    this.editor = new Editor(() => this.change(true));
+    this.editor = new Editor(() => {
+      this.seedField.followsText = true;
+      this.change(true);
+    });
+    this.seedField = new SeedField(this);
     this.menu = new Menu(act => this.add(act));
     this.patcher = new Patcher(this.simulator.program);
     this.settings = new Settings((...value) => this.edit(assignment(...value), true));
@@ -24,7 +28,6 @@ class Play extends Page {
     this.resume.addEventListener("click", () => this.again());
     this.simulator.heard = values => this.settings.show(values);
     $("left").before($("shadowed"));
-    $("seed").addEventListener("input", () => this.change(true));
   }
 
   get state() {
@@ -32,11 +35,13 @@ class Play extends Page {
     return { name: this.name, text: this.editor.text, seed, bug, lesson, logs: this.serverLogs.all };
   }
 
-  set state({ name, text, seed, bug = "", lesson = "", logs = [] }) {
+  // If the text has another seed, followsText selects that one. Otherwise seed replaces it.
+  set state({ name, text, seed, followsText = false, bug = "", lesson = "", logs = [] }) {
     this.name = name.replace(/[\p{C}\p{Z}]+/gu, " "); // used in file names and comments
     if (!this.shown) $("name").textContent = this.name;
     this.editor.text = text;
     $("seed").value = seed;
+    this.seedField.followsText = followsText;
     this.bugs.choose(bug);
     $("lesson").value = lesson;
     this.serverLogs.show(logs);
@@ -79,13 +84,14 @@ class Play extends Page {
   }
 
   // add adds the lines of an action to the scenario.
-  add({ lines }) {
+  add({ lines, moment = this.actionTime, needs = 0 }) {
     if (this.editor.wrong.size) return this.say("Fix the errors in the scenario first.");
     // Playback often stops at the end of the scenario's duration, where no fault may begin.
-    if (this.run.records.some(r => r.kind === "healed" && !r.ending && time(r) === this.moment)) {
-      lines = assignment("", "duration", quoted(stamp(2 * this.moment))) + lines;
+    const isNear = r => time(r) >= this.moment && time(r) <= this.moment + needs;
+    if (this.run.records.some(r => r.kind === "healed" && !r.ending && isNear(r))) {
+      lines = assignment("", "duration", quoted(stamp(this.moment + Math.max(this.moment, needs)))) + lines;
     }
-    this.moment = this.actionTime; // show the effect of the action
+    this.moment = moment; // show the effect of the action
     return this.edit(lines, false);
   }
 
@@ -101,7 +107,7 @@ class Play extends Page {
 
   setSeed(seed) {
     $("seed").value = seed;
-    return this.change(false);
+    return this.seedField.changed(false);
   }
 
   // again reruns the scenario. opening, if given, has the initial view and the expected trace hash. If the previous
@@ -110,41 +116,55 @@ class Play extends Page {
     this.opening = opening;
     $("undo").disabled = !this.past.canUndo;
     $("redo").disabled = !this.past.canRedo;
-    return this.running = this.runAnew(this.state);
+    return this.running = this.runAnew();
   }
 
-  async runAnew(state) {
-    const turn = this.turn = Symbol(), file = { ...state, name: state.name + ".toml" };
-    const slow = setTimeout(() => showStatus("running", "Running… ", this.halt), Play.stopAfter);
+  async runAnew() {
+    const turn = this.turn = Symbol(), isStill = () => turn === this.turn;
     this.shrinker.forget();
+    this.seeker.stop("");
     this.lessons.tell();
+    await this.seedField.agree();
+    if (!isStill()) return;
+    const { state } = this, file = { ...state, name: state.name + ".toml" };
+    const slow = setTimeout(() => showStatus("running", "Running… ", this.halt), Play.stopAfter);
     this.simulator.use(this.bugs.number);
     const { logs } = state, asked = logs.length ? this.simulator.read(logs) : this.simulator.run(file);
     const answer = await asked.catch(error =>
       ({ mistakes: [{ text: `internal error in the simulator: ${error.message}` }] }));
     clearTimeout(slow);
-    if (turn !== this.turn) return;
+    const isDraft = !answer?.heading && !logs.length && state.text !== this.shown?.state.text;
+    const draft = isDraft ? { state, packed: await packed(state.text), isStopped: !answer } : undefined;
+    if (!isStill()) return;
+    this.draft = draft; // a scenario that has no run
+    if (!answer?.heading && !logs.length) this.remember();
     document.body.classList.toggle("stale", !answer?.heading && !answer?.told);
     if (!answer) return showStatus("stopped", "Stopped. ", this.resume);
     this.editor.tell(answer.mistakes);
     this.editor.warn(answer.warnings ?? []);
     if (answer.mistakes.some(m => m.line) && $("text").closest(".folded")) this.lessons.showControls(true);
-    if (answer.told) return this.serverLogs.tell(answer, () => turn === this.turn);
+    if (answer.told) return this.serverLogs.tell(answer, isStill);
     document.body.classList.toggle("empty", !answer.heading && !this.shown);
     if (!answer.heading && this.shown) return this.say("The scenario has errors. Showing the last valid run.");
     if (!answer.heading) return this.say(`Cannot run the scenario: ${answer.mistakes[0].text}`, "no-run");
     this.take({ ...answer, state });
     performance.mark("shown");
-    const { story, progress } = await this.simulator.story(file) || {}; // slow, so it comes after drawing
-    if (turn !== this.turn) return;
-    this.shown.packed = await packed(state.text);
-    this.remember(); // also slow
-    if (!story) return;
+    await this.complete(file, isStill);
+  }
+
+  // complete adds the slow parts of the page after a run has been drawn.
+  async complete(file, isStill) {
+    const { shown } = this, { story, progress } = await this.simulator.story(file) || {};
+    if (!isStill()) return;
+    shown.packed = await packed(file.text);
+    this.remember();
+    if (!story || !isStill()) return;
     this.run.progress = progress;
     this.run.tell(story);
     this.story.tell(story);
     this.told = 0;
     this.changed();
+    await this.settings.limit(this.simulator, file, isStill);
   }
 
   // take shows a new run, keeping the cursor and zoom. The previous run is kept for comparison.
@@ -229,8 +249,11 @@ class Play extends Page {
 
   // askClient opens the menu of client requests.
   askClient(x, y) {
-    if (this.canAct) this.offer(x, y, `Client request at ${this.at}`, actsOfClient(this.shown.values, this.at));
+    if (this.canAct) this.offer(x, y, `Client request at ${this.at}`, this.requestsVia());
   }
+
+  // requestsVia returns the client requests at the cursor. They go to the given server, if any.
+  requestsVia(server) { return actsOfClient(this.shown.values, this.at, server, isIdleAt(this.run, this.actionTime)); }
 
   // askMessage opens the menu for a message, given its "sent" record.
   askMessage(record, x, y) {
@@ -252,19 +275,21 @@ class Play extends Page {
     if (!this.canAct) return;
     this.run.servers.goTo(this.taken);
     const others = this.run.names.filter(other => other !== name);
-    const acts = actsOnServer(this.run.servers.all.get(name), this.at, others);
-    if (acts.length) acts.push(...actsOfClient(this.shown.values, this.at, name));
+    const actOnLeader = this.lessons.current?.followsLeader && actOnAnyLeader(this.run, name, this.actionTime);
+    const acts = actsOnServer(this.run.servers.all.get(name), this.at, others, actOnLeader);
+    if (acts.length) acts.push(...this.requestsVia(name));
     if (areLinksBroken(this.run, this.moment)) acts.push({ words: "Heal all links", lines: faultAt(this.at, "heal") });
     this.offer(x, y, `${name} at ${this.at}`, acts);
   }
 
   cut(links) { this.add({ lines: links.map(link => cutAt(this.at, link)).join("\n\n") }); }
 
-  // remember stores the displayed run's scenario, seed, and cursor time in the URL, ignoring later edits.
+  // remember stores the scenario, seed, and cursor time in the URL. They are those of the displayed run, unless the
+  // editor has a scenario without a run, which a reload must not lose.
   remember() {
-    if (this.shown?.packed === undefined) return; // not compressed yet
-    const { moment, shown: { state, heading: { trace }, packed } } = this;
-    history.replaceState(null, "", addressOf({ ...state, moment, trace, packed }));
+    const { state, heading, packed } = this.draft || this.shown || {};
+    if (packed === undefined) return; // not compressed yet
+    history.replaceState(null, "", addressOf({ ...state, moment: this.moment, trace: heading?.trace ?? "", packed }));
   }
 }
 

@@ -22,6 +22,9 @@ class Past {
     this.states[this.at] = state;
   }
 
+  // amend replaces the current state.
+  amend(state) { this.states[this.at] = state; }
+
   // step undoes (-1) or redoes (1) and returns the new state.
   step(by) {
     this.typed = -Infinity;

@@ -14,6 +14,7 @@ class Seeker {
     this.page = page;
     $("goal").append(...Object.entries(goals).map(([mark, words]) => element("option", { value: mark }, words)));
     $("seek").addEventListener("click", () => this.seeking ? this.stop($("sought").textContent) : this.seek($("goal").value));
+    $("goal").addEventListener("change", () => this.stop(""));
   }
 
   stop(words) {

@@ -15,7 +15,8 @@ class ServerLogs {
   constructor(page) {
     this.page = page;
     this.all = []; // {name, size, text}, where text is a File or a string
-    $("make").addEventListener("click", () => page.begin({ name: "case", text: this.scenario, seed: "1" }));
+    $("make").addEventListener("click",
+      () => page.begin({ name: "case", text: this.scenario, seed: "1", followsText: true }));
     $("open").addEventListener("click", () => $("chosen").click());
     $("chosen").addEventListener("change", () => this.open([...$("chosen").files]));
     document.addEventListener("paste", event => this.paste(event));
@@ -43,7 +44,7 @@ class ServerLogs {
     $("chosen").value = ""; // allow choosing the same file again
     const scenario = files.find(({ name }) => name.endsWith(".toml"));
     if (!scenario) return this.add(files.map(file => ({ name: file.name, size: file.size, text: file })));
-    return this.page.begin({ name: scenario.name.slice(0, -".toml".length), text: await scenario.text(), seed: "1" });
+    return this.page.begin(await stateOfFile(scenario));
   }
 
   // add analyzes more logs together with the existing ones.
@@ -72,7 +73,7 @@ class ServerLogs {
   // tell shows the analysis and then derives a scenario, which is slower.
   async tell({ told: { mistake, parts, around }, lines }, isStill) {
     const { page } = this;
-    page.shown = page.old = page.opening = undefined; // there is no simulated run
+    page.shown = page.draft = page.old = page.opening = undefined; // there is no simulated run
     $("told").replaceChildren(...mistake ? [element("p", {}, mistake)] : parts.map(part => this.section(part)));
     document.body.classList.toggle("empty", Boolean(mistake));
     if (mistake) return page.say("");

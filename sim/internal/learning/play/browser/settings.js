@@ -39,8 +39,22 @@ class Settings {
     $("asks").addEventListener("change", () => changed("raft", "pre_vote", $("asks").checked));
   }
 
+  // limit restricts each slider to the values that the scenario allows, unless a newer run begins.
+  async limit(simulator, { name, text }, isStill) {
+    for (const { setting: { section, key, min, max, step = 1, write }, slider } of this.rows) {
+      const positions = Array.from({ length: (max - min) / step + 1 }, (_, i) => min + i * step);
+      const patches = positions.map(value => assignment(section, key, write(value)));
+      const ends = await simulator.ask("range", name, text, patches.join(""));
+      if (!ends || !isStill()) return;
+      slider.disabled = ends[0] < 0;
+      if (!slider.disabled) [slider.min, slider.max] = ends.map(i => positions[i]);
+    }
+    this.show(this.values); // the old limits may have moved a slider
+  }
+
   // show sets the controls from a scenario with defaults filled in.
   show(values) {
+    this.values = values;
     $("settings").hidden = false; // hidden until the values are known
     $("protocol").value = JSON.parse(valueIn(values, "", "protocol") || '"raft"');
     const asks = valueIn(values, "raft", "pre_vote");

@@ -56,9 +56,21 @@ async function addressed() {
   return astray("truncated", "The link is truncated");
 }
 
-// save downloads text as a file.
-function save(name, type, text) {
-  const link = element("a", { href: URL.createObjectURL(new Blob([text], { type })), download: name });
-  link.click();
-  URL.revokeObjectURL(link.href);
+// copyLink copies the URL, and says what it holds.
+async function copyLink(page) {
+  await page.running; // the URL is updated after the run
+  const linked = page.draft || page.shown;
+  if (!linked) return page.say("There is no run to link to yet.", "no-run");
+  if (!linked.packed) return page.say("This scenario is too long for a link. Save it and send the file instead.", "too-long");
+  try {
+    await navigator.clipboard.writeText(location.href);
+  } catch {
+    return page.say("The browser does not allow copying. Copy the link from the address bar.", "not-copied");
+  }
+  if (page.draft) {
+    const problem = page.draft.isStopped ? "whose run was stopped" : "which has errors";
+    return page.say(`Link copied. It holds the scenario in the editor, ${problem}.`, "copied-draft");
+  }
+  const { seed } = linked.state, run = seed === page.state.seed ? "this run" : `the last valid run, with seed ${seed},`;
+  page.say(`Link copied. The part after # reproduces ${run} in any copy of this page.`, "copied");
 }

@@ -3,11 +3,11 @@
 class Shrinker {
   constructor(page) {
     this.page = page;
-    $("small").addEventListener("click", () => this.shrinking ? this.end(this.smallest) : this.shrink());
+    $("small").addEventListener("click", () => this.shrinking ? this.end(this.smallest, "Stopped.") : this.shrink());
   }
 
   async shrink() {
-    const { page } = this, { name, text, seed, bug } = page.state, shrinking = this.shrinking = Symbol();
+    const { page } = this, { name, text, seed } = page.state, shrinking = this.shrinking = Symbol();
     this.simulator ||= new Simulator(page.simulator.program);
     this.simulator.use(page.bugs.number);
     this.smallest = "";
@@ -19,23 +19,25 @@ class Shrinker {
     $("small").textContent = "Stop";
     $("shrunk").textContent = "";
     const answer = await this.simulator.ask("shrink", name, text, seed);
-    if (shrinking === this.shrinking) this.end(answer?.[0]);
+    if (shrinking !== this.shrinking) return;
+    const [smallest] = answer || [];
+    if (smallest === text) this.end("", "The scenario is already minimal.");
+    else this.end(smallest, smallest ? "" : "No smaller failing scenario was found.");
   }
 
-  // end loads the smallest scenario found, if it is new.
-  end(smallest) {
-    const { state } = this.page;
+  // end loads the smallest scenario found, if any, and shows why the search has ended.
+  end(smallest, words) {
     this.forget();
-    if (smallest && smallest.trim() !== state.text.trim()) return this.page.begin({ ...state, text: smallest });
-    $("shrunk").textContent = "No smaller failing scenario was found.";
+    if (smallest) this.page.begin({ ...this.page.state, text: smallest, followsText: true });
+    $("shrunk").textContent = words;
   }
 
   // forget cancels the search.
   forget() {
+    $("shrunk").textContent = "";
     if (!this.shrinking) return;
     this.shrinking = null;
     this.simulator.stop();
     $("small").textContent = "Shrink";
-    $("shrunk").textContent = "";
   }
 }

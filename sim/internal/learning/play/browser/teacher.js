@@ -83,14 +83,15 @@ class Lessons {
     const { text } = this.page.state, first = this.state(number).text;
     const done = lesson.done(answer, text, first), isTry = text.trim() !== first.trim();
     $("done").textContent = done ? "✓ Solved" : "";
-    $("outcome").replaceChildren(...done ? learned(lesson, done) : isTry ? missed(lesson, answer) : []);
+    $("outcome").replaceChildren(...done ? learned(lesson, done, answer) : isTry ? missed(lesson, answer) : []);
     $("next").hidden = !done || lesson === lessons.at(-1);
   }
 }
 
 // learned returns the feedback for a solved task.
-function learned({ learned }, { event }) {
-  return [...event ? [linkTo(event, "Go to the event"), ". "] : [], learned];
+function learned({ learned }, { event }, answer) {
+  const words = typeof learned === "function" ? learned(answer) : learned;
+  return [...event ? [linkTo(event, "Go to the event"), ". "] : [], words];
 }
 
 // missed returns the feedback for a failed attempt.

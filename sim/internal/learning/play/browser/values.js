@@ -21,10 +21,18 @@ class Patcher {
   // apply merges a patch into the editor's text, after all earlier patches; see toml.Merge. It calls done with the new
   // text, or with "" if the text has errors. It drops the patch if the text has changed in the meantime.
   apply(editor, patch, done) {
-    this.simulator ||= new Simulator(this.program);
-    return this.queue = this.queue.then(async () => {
+    return this.enqueue(async () => {
       const { text } = editor, [merged] = await this.simulator.ask("merge", text, patch);
       if (text === editor.text) done(merged);
-    }).catch(error => showStatus("error", `internal error in the simulator: ${error.message}`));
+    });
+  }
+
+  // ask calls the worker after all earlier patches.
+  ask(...question) { return this.enqueue(() => this.simulator.ask(...question)); }
+
+  enqueue(task) {
+    this.simulator ||= new Simulator(this.program);
+    return this.queue = this.queue.then(task)
+      .catch(error => showStatus("error", `internal error in the simulator: ${error.message}`));
   }
 }

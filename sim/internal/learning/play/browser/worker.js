@@ -27,7 +27,7 @@ onmessage = async ({ data: [program, bug] }) => {
     const answer = self[what](...texts);
     if (!answer) throw new Error("the simulator exited; see the browser console");
     postMessage(answer);
-    if (what !== "merge") setTimeout(practise);
+    if (!["merge", "reseed", "range"].includes(what)) setTimeout(practise);
   };
   postMessage("ready");
 };

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"strings"
+
 	"raftkv/sim/internal/apps/shrink"
 )
 
@@ -12,7 +14,8 @@ const (
 )
 
 // Shrink returns the smallest scenario it can find that fails in the same way as the given run. It
-// returns "" if the run does not fail or uses manual stepping.
+// returns text itself if that is already minimal. It returns "" if the run does not fail or uses
+// manual stepping, or if the budget is spent without finding a smaller scenario.
 //
 // Whenever Shrink finds a smaller scenario, it calls progress with that scenario and the number of
 // runs so far. It also calls progress periodically, with smallest set to "".
@@ -22,6 +25,11 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 		return ""
 	}
 	format := func(c *shrink.Case) string { return string(c.TOML(s.Name+" with seed "+seed, 80)) }
+	first := e.lab.Convict(s.Scenario, number, s.Cluster.MaxEvents)
+	original := size{settingsIn(text), first.Events}
+	isSmaller := func(c *shrink.Case) bool {
+		return size{settingsIn(format(c)), c.Events}.isSmallerThan(original)
+	}
 	runs := 0
 	found, fails := shrink.Shrink(s.Scenario, number, shrink.Options{
 		Events: shrinkEvents,
@@ -32,10 +40,37 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 			}
 			return true
 		},
-		Progress: func(c *shrink.Case) { progress(runs, format(c)) },
+		Progress: func(c *shrink.Case) {
+			if isSmaller(c) {
+				progress(runs, format(c))
+			}
+		},
 	})
-	if !fails {
-		return ""
+	switch {
+	case fails && isSmaller(&found):
+		return format(&found)
+	case fails && !found.Stopped:
+		return text
 	}
-	return format(&found)
+	return ""
+}
+
+// A size measures a failing scenario by its lines and by the events up to its violation.
+type size struct{ lines, events uint64 }
+
+// isSmallerThan reports whether s has fewer lines than other and fails no later. It also reports
+// true if s halves either measure, as when a few explicit faults replace a long random run.
+func (s size) isSmallerThan(other size) bool {
+	halves := 2*s.lines <= other.lines || 2*s.events <= other.events
+	return halves || s.lines < other.lines && s.events <= other.events
+}
+
+// settingsIn returns the number of lines of a scenario that are neither blank nor comments.
+func settingsIn(text string) (n uint64) {
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			n++
+		}
+	}
+	return n
 }

@@ -1,0 +1,32 @@
+// Saving a scenario as a file, and opening it again.
+
+// A scenario has no key for the injected bug, so a comment names it. The comment is file format.
+const bugComment = "# To run this scenario with the bug injected: sim play ";
+const bugLine = new RegExp(`^${bugComment}.* -bug (\\S+)\\r?\\n`, "m");
+
+// saveScenario downloads the scenario in the editor, with its seed and its bug.
+function saveScenario({ state: { name, text, seed, bug }, patcher }) {
+  const comment = bug && `${bugComment}${word(name + ".toml")} -bug ${bug}\n`;
+  patcher.apply({ text }, assignment("", "seed", quoted(seed)),
+    seeded => save(name + ".toml", "text/plain", comment + (seeded || text).replace(bugLine, "")));
+}
+
+// stateOfFile returns the state of the page for a scenario file.
+async function stateOfFile(file) {
+  const text = await file.text(), [, bug] = text.match(bugLine) || [];
+  return { name: file.name.slice(0, -".toml".length), text: text.replace(bugLine, ""), bug, seed: "1", followsText: true };
+}
+
+// word quotes a name for a shell, as sim does.
+function word(name) {
+  if (/^[\w./+=,:@%-]+$/.test(name)) return name;
+  if (name.includes("'") && !/["$`!\u201c-\u201e]|\\(\\|$)/.test(name)) return `"${name}"`;
+  return `'${name.replaceAll("'", `'\\''`)}'`;
+}
+
+// save downloads text as a file.
+function save(name, type, text) {
+  const link = element("a", { href: URL.createObjectURL(new Blob([text], { type })), download: name });
+  link.click();
+  URL.revokeObjectURL(link.href);
+}
