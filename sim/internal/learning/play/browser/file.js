@@ -14,7 +14,8 @@ function saveScenario({ state: { name, text, seed, bug }, patcher }) {
 // stateOfFile returns the state of the page for a scenario file.
 async function stateOfFile(file) {
   const text = await file.text(), [, bug] = text.match(bugLine) || [];
-  return { name: file.name.slice(0, -".toml".length), text: text.replace(bugLine, ""), bug, seed: "1", followsText: true };
+  const name = file.name.slice(0, -".toml".length);
+  return { name, text: text.replace(bugLine, ""), bug, seed: "1", followsText: true };
 }
 
 // word quotes a name for a shell, as sim does.

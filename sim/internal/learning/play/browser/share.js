@@ -61,7 +61,9 @@ async function copyLink(page) {
   await page.running; // the URL is updated after the run
   const linked = page.draft || page.shown;
   if (!linked) return page.say("There is no run to link to yet.", "no-run");
-  if (!linked.packed) return page.say("This scenario is too long for a link. Save it and send the file instead.", "too-long");
+  if (!linked.packed) {
+    return page.say("This scenario is too long for a link. Save it and send the file instead.", "too-long");
+  }
   try {
     await navigator.clipboard.writeText(location.href);
   } catch {

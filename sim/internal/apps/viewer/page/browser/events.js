@@ -39,7 +39,8 @@ class Story {
   filter(query) {
     const matches = matcherOf(query);
     this.isFiltered = query.trim() !== "";
-    this.show(this.isFiltered ? this.lines.filter(line => matches(line.who + " " + line.what)) : this.brief || this.lines);
+    if (this.isFiltered) this.show(this.lines.filter(line => matches(line.who + " " + line.what)));
+    else this.show(this.brief || this.lines);
     const { length } = this.shown;
     $("matches").textContent = this.isFiltered ? `${length} ${length === 1 ? "match" : "matches"}` : "";
   }

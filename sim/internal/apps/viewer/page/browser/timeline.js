@@ -68,7 +68,8 @@ function inWords(moment, precision = 0.001, longest = moment) {
 
 // roundedDuration formats a duration with three significant digits. Like the terminal, it rounds whole nanoseconds.
 function roundedDuration(ms) {
-  const ns = Math.round(ms * 1e6), step = 10 ** Math.max(0, String(ns).length - 3), rounded = Math.round(ns / step) * step;
+  const ns = Math.round(ms * 1e6), step = 10 ** Math.max(0, String(ns).length - 3);
+  const rounded = Math.round(ns / step) * step;
   return rounded >= 1e9 ? rounded / 1e9 + "s" : rounded / 1e6 + "ms";
 }
 
