@@ -66,8 +66,9 @@ func TestSettleBound(t *testing.T) {
 				Latency: &slow}}
 		}), rest + 40*60*ms + 8*60*ms},
 		{"one disk is slow", fixedLatency(withOwn(Own{Fsync: &slow})), rest + 8*39*ms},
-		// Each exchange includes two syncs, and all 15 requests may be queued. With retries, each of 3 clients makes 71 attempts in 77
-		// s, and each attempt may be duplicated. That makes 426 entries, with one sync each.
+		// Each exchange includes two syncs, and all 15 requests may be queued. With retries, each of 3
+		// clients makes 71 attempts in 77s, and each attempt may be duplicated. That makes 426 entries,
+		// with one sync each.
 		{"one server blocks on syncs", fixedLatency(withOwn(Own{SyncsBlock: new(true)})), rest + 8*ms + 15*ms},
 		{"all servers block on syncs, and clients retry", fixedLatency(func(c *Config) {
 			c.Server.SyncsBlock, c.Client.Retry = true, 100*ms
