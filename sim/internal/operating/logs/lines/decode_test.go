@@ -23,6 +23,7 @@ func TestUnsupportedFileTypes(t *testing.T) {
 		{"zstd", "\x28\xb5\x2f\xfd\x04"},
 		{"bzip2", "BZh91AY&SY"},
 		{"journal", "LPKSHHRH\x00"},
+		{"UTF-16", "2\x000\x002\x001\x00"},
 		{"UTF-32", "\xff\xfe\x00\x00a\x00\x00\x00"},
 	} {
 		var r Reader
