@@ -57,7 +57,7 @@ func TestLatenciesAreThoseOfTheFile(t *testing.T) {
 		fmt.Fprintf(&text, "64 bytes from n2: icmp_seq=%d ttl=64 time=%v ms\n", i, float64(span)/1e6)
 	}
 	slices.Sort(spans)
-	read, err := measuredIn(text.String(), "")
+	read, err := measuredIn(text.String(), ", round_trip = false")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,6 +89,9 @@ func TestHalfOfARoundTrip(t *testing.T) {
 		for keys, want := range map[string][]int64{
 			"": {712_000, 12_100_000}, ", round_trip = false": {712_000, 12_100_000}, ", round_trip = true": half,
 		} {
+			if keys == "" && source == "file = 'm'" {
+				want = half // the file shows that they are round trips
+			}
 			in := Input{Name: "f", Open: func(string) ([]byte, error) { return []byte(pings), nil },
 				Data: []byte("network.latency = {dist = 'empirical', " + source + keys + "}\n" +
 					"workload.think_time = {dist = 'empirical', " + source + "}\n")}

@@ -33,6 +33,7 @@ func TestNeeds_ErrorUntilMet(t *testing.T) {
 		{regions + "raft.follow_clients = true", []string{
 			"regions.c1=eu", "raft.follow_clients=false",
 			"workload.pool=[{name='a',num_clients=1,requests_per_client=1,region='eu'}]"}},
+		{"raft.shutdown_delay = '1s'", []string{"raft.graceful_shutdown=true"}},
 		{"storage.group_commit = true", []string{
 			"storage.fsync_blocks=true", "server=[{name='n1',fsync_blocks=true}]", "storage.group_commit=false"}},
 		{"storage.group_commit = true\nfault = [{at = '0s', do = 'slow_cpu', node = 'n1', by = '1ms'}]", nil},

@@ -7,8 +7,8 @@ import (
 )
 
 var shutdownDelayField = toml.Key("shutdown_delay", `"0s"`,
-	"with graceful_shutdown, how long the leader refuses clients before it transfers leadership, "+
-		"as Vault does",
+	"with raft.graceful_shutdown, how long the leader refuses clients before it transfers "+
+		"leadership, as Vault does",
 	anyDuration, func(s *Scenario) *vtime.Duration { return &s.Cluster.ShutdownDelay }).
 	WriteIf(func(s *Scenario) bool { return s.Cluster.ShutdownDelay != 0 })
 
