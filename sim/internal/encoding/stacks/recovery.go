@@ -59,6 +59,12 @@ func (r *Recovery) isWithinLibrary() bool {
 		moduleOf(deferred) != "" && moduleOf(deferred) == moduleOf(site)
 }
 
+// IsExplicit reports whether the program has called panic itself, as opposed to the runtime.
+func (r *Recovery) IsExplicit() bool {
+	caller := r.firstPanicking(func(f Frame) bool { return f.Function != "runtime.gopanic" })
+	return caller == r.Site()
+}
+
 // Site returns the call that has caused the panic, or zero if that is unknown.
 func (r *Recovery) Site() Frame {
 	return r.firstPanicking(func(f Frame) bool {

@@ -16,6 +16,7 @@ func TestPanicsAndExits(t *testing.T) {
 		fatal  = "exit: the applied index is wrong"
 	)
 	pause := small(`{do = "pause", at = "0.1s", node = "n2", for = "1ms"}`)
+	restart := small(`{do = "restart", at = "1s", node = "n1", for = "100ms"}`)
 	for _, c := range []struct {
 		name, bug, keys, scenario, identity string
 		isKnown                             bool
@@ -24,6 +25,8 @@ func TestPanicsAndExits(t *testing.T) {
 		{"the handler recovers", "nil-map", "", "", nilMap, false},
 		{"a fault is no excuse", "nil-map", "", pause, nilMap, false},
 		{"restart_panics", "handler-panic", "restart_panics = true", "", "", false},
+		{"a server that keeps running", "late-panic", "", "", "panic: stopped, in main.misbehave", false},
+		{"a server that is stopping", "late-panic -drain 2s", "", restart, "", false},
 		{"ErrAbortHandler", "abort", "fail_on = ['recovered']", "", "", false},
 		{"a quoted report", "quote", "fail_on = ['recovered']", "", "", false},
 		{"outside a handler", "background-index", "", "", "", false},

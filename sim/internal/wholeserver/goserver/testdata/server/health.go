@@ -169,6 +169,9 @@ func misbehave(w http.ResponseWriter, r *http.Request) bool {
 		closed <- requests
 	case *bug == "abort" && requests == 3:
 		panic(http.ErrAbortHandler)
+	case *bug == "late-panic" && *id == 1 && time.Since(startedAt) > 1500*time.Millisecond && requests%2 == 0 &&
+		os.Mkdir("panicked", 0o777) == nil:
+		panic("stopped")
 	case *bug == "quote" && requests == 3:
 		log.Print("a peer says: http: panic serving n2:8002: old")
 	case *bug == "background-index" && requests == 3:
