@@ -16,7 +16,9 @@ type member struct {
 	role  fault.Roles
 }
 
-var memberSchema = toml.AnyOf(toml.JSONSchema{"enum": roleNames}, party.Schema)
+func memberSchema() toml.JSONSchema {
+	return toml.AnyOf(toml.JSONSchema{"enum": roleNames}, party.Schema)
+}
 
 func (m member) String() string {
 	if m.role.Len() > 0 {
