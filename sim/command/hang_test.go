@@ -100,7 +100,8 @@ func TestLoopThatAllocatesIsLocated(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", `ulimit -d 300000 && exec "$0" grow.toml@71`, binary)
 	cmd.Env = append(cmd.Environ(), "GOMAXPROCS=2") // each thread counts toward the limit
 	output, _ := cmd.CombinedOutput()
-	if code := cmd.ProcessState.ExitCode(); code != exitUndecided || !mentions(string(output), "grow with seed 71", at["execute"]) {
+	code := cmd.ProcessState.ExitCode()
+	if code != exitUndecided || !mentions(string(output), "grow with seed 71", at["execute"]) {
 		t.Errorf("got exit code %d, want %d, the seed, and %s in\n%s", code, exitUndecided, at["execute"], output)
 	}
 }

@@ -2,7 +2,7 @@ package vtime
 
 import "testing"
 
-// TestDropFirst_MovesFewElements drains lists in steps of several sizes. It counts the elements that each call has moved.
+// TestDropFirst_MovesFewElements drains lists in steps of several sizes, and counts the elements that move.
 func TestDropFirst_MovesFewElements(t *testing.T) {
 	for _, length := range []int{1, 100, 10_000} {
 		for _, step := range []int{1, 7, 5000} {
@@ -15,7 +15,8 @@ func TestDropFirst_MovesFewElements(t *testing.T) {
 				n, front := min(step, len(list)), &list[0]
 				list = DropFirst(list, n)
 				dropped += n
-				if len(list) != length-dropped || len(list) > 0 && (list[0] != dropped || list[len(list)-1] != length-1) {
+				hasWrongEnds := len(list) > 0 && (list[0] != dropped || list[len(list)-1] != length-1)
+				if len(list) != length-dropped || hasWrongEnds {
 					t.Fatalf("after dropping %d of %d elements: got %v", dropped, length, list)
 				}
 				if len(list) > 0 && &list[0] == front {
