@@ -24,7 +24,8 @@ func TestFirefox_RunsThePlayground(t *testing.T) {
 	if want := hashOf(t, textOf(t, "leader-crash"), 42); got.First != want {
 		t.Errorf("the page has trace %s, sim has %s", got.First, want)
 	}
-	if want := hashOf(t, got.Text, 42); got.Second != want || !strings.HasSuffix(got.Text, faultAt("500ms", "crash", "n2")) {
+	want := hashOf(t, got.Text, 42)
+	if got.Second != want || !strings.HasSuffix(got.Text, faultAt("500ms", "crash", "n2")) {
 		t.Errorf("after a crash of n2, the page has trace %s, and sim has %s for\n%s", got.Second, want, got.Text)
 	}
 	linked := firefox.Eval[[]string](t, path, got.Link, `return [$("hash").textContent, $("text").value];`)

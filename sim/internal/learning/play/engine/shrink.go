@@ -26,9 +26,12 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 	}
 	format := func(c *shrink.Case) string { return string(c.TOML(s.Name+" with seed "+seed, 80)) }
 	first := e.lab.Convict(s.Scenario, number, s.Cluster.MaxEvents)
-	original := size{settingsIn(text), first.Events}
+	if first.Violation == nil {
+		return ""
+	}
+	original := sizeOf(text, first.Violation.Event)
 	isSmaller := func(c *shrink.Case) bool {
-		return size{settingsIn(format(c)), c.Events}.isSmallerThan(original)
+		return sizeOf(format(c), c.Violation.Event).isSmallerThan(original)
 	}
 	runs := 0
 	found, fails := shrink.Shrink(s.Scenario, number, shrink.Options{
@@ -58,19 +61,13 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 // A size measures a failing scenario by its lines and by the events up to its violation.
 type size struct{ lines, events uint64 }
 
+func sizeOf(text string, events uint64) size {
+	return size{uint64(strings.Count(strings.TrimSpace(text), "\n")) + 1, events}
+}
+
 // isSmallerThan reports whether s has fewer lines than other and fails no later. It also reports
 // true if s halves either measure, as when a few explicit faults replace a long random run.
 func (s size) isSmallerThan(other size) bool {
 	halves := 2*s.lines <= other.lines || 2*s.events <= other.events
 	return halves || s.lines < other.lines && s.events <= other.events
-}
-
-// settingsIn returns the number of lines of a scenario that are neither blank nor comments.
-func settingsIn(text string) (n uint64) {
-	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-			n++
-		}
-	}
-	return n
 }
