@@ -9,19 +9,15 @@ import (
 // lists of known failures and must not change.
 func WarningSymptom(w claims.Warning) string { return "fail_on: " + string(w) }
 
-// FailOn reports a warning that the key fail_on lists as a violation of [Assertion], at the end of
-// the run. Call it after [Checker.Finish].
-func (c *Checker) FailOn(w claims.Warning, detail string) {
-	f := family{&c.view, &c.report}
-	f.failAssertion("fail_on", WarningSymptom(w)+"; "+detail)
-}
-
-// FailExit reports the exit of a whole server, which has the record r, as a violation of
-// [Assertion]. Call it after [Checker.Finish].
-func (c *Checker) FailExit(r *record.Record, message string) {
+// FailOn reports a violation of the named [Assertion] that only the whole run shows, such as a
+// warning that the key fail_on lists. The violation is at the record r or, if r is nil, at the end
+// of the run. Call FailOn after [Checker.Finish].
+func (c *Checker) FailOn(r *record.Record, name, message string) {
 	f := family{&c.view, &c.report}
 	current := f.recordPosition
-	f.recordPosition = recordPosition{event: r.Event, at: r.At, kind: r.Kind}
-	f.failAssertion("exit", message)
+	if r != nil {
+		f.recordPosition = recordPosition{event: r.Event, at: r.At, kind: r.Kind}
+	}
+	f.failAssertion(name, message)
 	f.recordPosition = current
 }
