@@ -184,7 +184,8 @@ func readPage(t *testing.T, name string) string {
 // TestStressRate checks the manual's detection rates of stress against the stored measurements.
 func TestStressRate(t *testing.T) {
 	bugs, power := loadZoo(t)
-	page := readPage(t, "sim/docs/validation.md")
+	page, reasons := readPage(t, "sim/docs/validation.md"), readPage(t, "sim/internal/apps/zoo/testdata/bugs.tmpl")
+	reasons, _, _ = strings.Cut(reasons, "[From the outside]")
 	detected, total := 0, 0
 	for _, b := range bugs {
 		if b.isInGuest() {
@@ -196,11 +197,11 @@ func TestStressRate(t *testing.T) {
 		case isInTime(&f):
 			detected++
 		case inSimulator:
-			t.Errorf("stress misses %s, but validation.md says that all misses are in raft/ or kv/", b.Name)
+			t.Errorf("stress misses %s, but bugs.tmpl says that all misses are in raft/ or kv/", b.Name)
 		case f.Runs == 0 || f.Cut:
 			t.Errorf("%s has no complete search for %s in stress", powerFile, b.Name)
-		case !strings.Contains(page, "`"+b.Name+"`"):
-			t.Errorf("validation.md does not say why stress misses %s", b.Name)
+		case !strings.Contains(reasons, "`"+b.Name+"`"):
+			t.Errorf("bugs.tmpl does not say why stress misses %s", b.Name)
 		}
 	}
 	if want := fmt.Sprintf("| %d of %d |", detected, total); !strings.Contains(page, want) {
