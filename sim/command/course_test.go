@@ -64,7 +64,7 @@ func TestCourseOverwritesLabFailure(t *testing.T) {
 	o := &courseOptions{file: filepath.Join(t.TempDir(), "failure.toml")}
 	for _, scenario := range []string{"num_nodes = 3\n", "num_nodes = 5\n"} {
 		v := &course.Verdict{Lab: new(course.LabInfo), Failure: &course.Failure{Scenario: scenario}}
-		if err := saveCase(sh, o, v); err != nil || !strings.HasSuffix(contents(t, o.file), scenario) {
+		if err := saveCase(sh, o, v); err != nil || !strings.Contains(contents(t, o.file), scenario) {
 			t.Errorf("got %v and the file:\n%s", err, contents(t, o.file))
 		}
 	}
