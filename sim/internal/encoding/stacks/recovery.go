@@ -33,15 +33,16 @@ func (r *Recovery) IsDeliberate() bool {
 
 // IsBug reports whether the panic shows a bug in a handler of requests. Correct code may recover
 // from some runtime errors, such as a send on a closed channel, and a library may rely on the
-// bounds checks to reject its input.
-func (r *Recovery) IsBug() bool {
+// bounds checks to reject its input. The module of mainPackage, an import path or a directory, is
+// the server's own code even if it has a version.
+func (r *Recovery) IsBug(mainPackage string) bool {
 	if r.isOfHTTP() {
 		return !r.IsDeliberate()
 	}
 	isAccident := containsAny(r.Message, "assignment to entry in nil map", "index out of range",
 		"slice bounds out of range", "cannot convert slice with length")
 	isInHandler := r.ReadsSocket || slices.ContainsFunc(r.Frames, callsHandler)
-	return isAccident && isInHandler && !r.isWithinLibrary()
+	return isAccident && isInHandler && !r.isWithinLibrary(mainPackage)
 }
 
 // callsHandler reports whether f passes on a request that another goroutine may have read.
@@ -52,11 +53,12 @@ func callsHandler(f Frame) bool {
 
 // isWithinLibrary reports whether the standard library has recovered, or a dependency in which the
 // panic has also begun.
-func (r *Recovery) isWithinLibrary() bool {
+func (r *Recovery) isWithinLibrary(mainPackage string) bool {
 	deferred := r.Frames[0]
+	module := moduleOf(deferred)
+	isDependency := module != "" && !strings.HasPrefix(mainPackage+"/", module+"/")
 	site := r.firstPanicking(func(f Frame) bool { return !IsStandard(f.Function, f.File) })
-	return IsStandard(deferred.Function, deferred.File) ||
-		moduleOf(deferred) != "" && moduleOf(deferred) == moduleOf(site)
+	return IsStandard(deferred.Function, deferred.File) || isDependency && module == moduleOf(site)
 }
 
 // IsExplicit reports whether the program has called panic itself, as opposed to the runtime.

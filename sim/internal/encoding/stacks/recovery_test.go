@@ -16,6 +16,7 @@ func TestRecovery_IsBug(t *testing.T) {
 		own        = Frame{"main.put", "kv/main.go", 1}
 		middleware = Frame{"example.com/web.Recovery.func1", "example.com/web@v1.0.0/recovery.go", 1}
 		decoder    = Frame{"example.com/codec.Decode", "example.com/codec@v1.0.0/decode.go", 1}
+		released   = Frame{"example.com/codecdb/api.put", "example.com/codecdb@v1.2.0/api/put.go", 1}
 		binary     = Frame{"encoding/binary.bigEndian.Uint32", "encoding/binary/binary.go", 1}
 		template   = Frame{"text/template.safeCall.func1", "text/template/funcs.go", 1}
 		gopanic    = Frame{"runtime.gopanic", "runtime/panic.go", 1}
@@ -36,9 +37,10 @@ func TestRecovery_IsBug(t *testing.T) {
 		{"a closed channel", Recovery{"send on closed channel", []Frame{own, gopanic, own, handler}, true}, false},
 		{"no handler", Recovery{index, []Frame{own, gopanic, own}, false}, false},
 		{"within a dependency", Recovery{index, []Frame{decoder, gopanic, binary, decoder, own, handler}, true}, false},
+		{"a server with a version", Recovery{nilMap, []Frame{released, gopanic, released, handler}, true}, true},
 		{"the standard library", Recovery{index, []Frame{template, gopanic, own, handler}, true}, false},
 	} {
-		if got := c.IsBug(); got != c.want {
+		if got := c.IsBug("example.com/codecdb/cmd/kv"); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
 		}
 	}
