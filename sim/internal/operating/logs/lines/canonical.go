@@ -3,6 +3,8 @@ package lines
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
+	"math/bits"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -60,6 +62,9 @@ func rankOf(key []byte) int {
 // normalize is like rewrite, but may keep the order of the other fields, which only quotations
 // show. That spares the records that are still as a server has written them.
 func (c *canonicalizer) normalize(line []byte) []byte {
+	if len(line) <= maxSample && hasEtcdHeader(line) && !mayBeReencoded(line) {
+		return line
+	}
 	at := bytes.IndexByte(line, '{')
 	if at < 0 {
 		return line
@@ -71,6 +76,49 @@ func (c *canonicalizer) normalize(line []byte) []byte {
 		return line
 	}
 	return c.rewrite(line)
+}
+
+// hasEtcdHeader reports whether a record starts with the fields that etcd writes, in their order.
+func hasEtcdHeader(s []byte) bool {
+	skip := func(key string) bool {
+		if len(s) < len(key) || string(s[:len(key)]) != key {
+			return false
+		}
+		s = s[len(key):]
+		s = s[bytes.IndexByte(s, '"')+1:]
+		return true
+	}
+	if !skip(`{"level":"`) || !skip(`,"ts":"`) {
+		return false
+	}
+	skip(`,"logger":"`)
+	return skip(`,"caller":"`) && bytes.HasPrefix(s, []byte(`,"msg":"`))
+}
+
+// isPunctuation holds the bytes that separate the values of JSON.
+var isPunctuation = [256]bool{'{': true, '}': true, '[': true, ']': true, ':': true, ',': true}
+
+// mayBeReencoded reports whether an object may have an optional escape, or white space outside its
+// strings, which is always next to punctuation. It examines eight bytes at a time.
+func mayBeReencoded(s []byte) bool {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for next := 1; next < len(s)-1; next += 8 {
+		at := min(next, len(s)-9) // the first and last bytes have only one neighbor
+		if at < 1 {
+			return true
+		}
+		word := binary.LittleEndian.Uint64(s[at:])
+		spaces, backslashes := word-(' '+1)*ones, (word^'\\'*ones)-ones
+		for found := (spaces | backslashes) &^ word & highBits; found != 0; found &= found - 1 {
+			i := at + bits.TrailingZeros64(found)/8
+			before, after := s[i-1], s[i+1]
+			if s[i] <= ' ' && (isPunctuation[before] || isPunctuation[after]) ||
+				s[i] == '\\' && (after == 'u' || after == '/') {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // isCompact reports whether an object has no white space, and its keys up to the error are in

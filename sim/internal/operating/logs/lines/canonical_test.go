@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"reflect"
+	"strings"
 	"testing"
 )
 
@@ -24,6 +25,23 @@ func TestCanonicalizer_Rewrite(t *testing.T) {
 		}
 		if got := new(canonicalizer).rewrite([]byte(line)); string(got) != want {
 			t.Errorf("%s: got %s, want %s", line, got, want)
+		}
+	}
+}
+
+func TestCanonicalizer_Normalize(t *testing.T) {
+	const record = `{"level":"warn","ts":"t","caller":"c","msg":"a b","n":[1,2],"took":"1/s"}`
+	check := func(line string) {
+		if got := new(canonicalizer).normalize([]byte(line)); string(got) != record {
+			t.Errorf("%q: got %s, want %s", line, got, record)
+		}
+	}
+	check(strings.Replace(record, "/", `\/`, 1))
+	check(strings.Replace(record, "/s", `/\u0073`, 1))
+	for i := 1; i < len(record); i++ {
+		if isPunctuation[record[i-1]] || isPunctuation[record[i]] {
+			check(record[:i] + " " + record[i:])
+			check(record[:i] + "\t\t" + record[i:])
 		}
 	}
 }
