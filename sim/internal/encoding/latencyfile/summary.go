@@ -11,7 +11,9 @@ import (
 
 // These words name a column that says how many measurements a row stands for.
 var (
-	countWords      = []string{"count", "counts", "frequency", "occurrences", "samples", "weight"}
+	countWords = []string{
+		"cnt", "count", "counts", "freq", "frequency", "occurrences", "samples", "weight",
+	}
 	percentileWords = []string{"percentile", "percentiles", "quantile", "percent", "percentage"}
 )
 
@@ -22,12 +24,13 @@ var percentileLabel = regexp.MustCompile(`(?i)^(p(50|9[059][0-9.]*)|(50|9[059][0
 // selected percentiles. The durations are in the given column.
 func (h *tableHead) checkSummary(durations int) *Problem {
 	for column := range h.width {
-		first, step, isEven := h.spacing(column)
+		first, step, uneven := h.spacing(column)
+		isEven := 10*uneven <= len(h.rows) // allow for a few rows such as 99.9
 		isSummary := false
 		switch name := h.name(column); {
 		case column == durations:
 		case containsWord(name, countWords): // equal counts and row numbers are harmless
-			isSummary = !isEven || step != 0 && step != vtime.Second
+			isSummary = !(step == 0 && uneven == 0 || step == vtime.Second && isEven)
 		case containsWord(name, percentileWords), column == 0 && h.hasPercentileLabels():
 			isSummary = !isEven || first > step
 		}
@@ -47,11 +50,9 @@ func (h *tableHead) hasPercentileLabels() bool {
 }
 
 // spacing returns the first number of a column and the step to the second, both read as seconds. It
-// reports whether at least 90% of the rows keep that step, which allows for a few rows such as
-// 99.9.
-func (h *tableHead) spacing(column int) (first, step vtime.Duration, isEven bool) {
+// also returns the number of rows that do not keep that step.
+func (h *tableHead) spacing(column int) (first, step vtime.Duration, uneven int) {
 	var previous vtime.Duration
-	uneven := 0
 	for i, row := range h.rows {
 		cell := strings.TrimLeft(row[min(column, len(row)-1)], "pP")
 		n, _, isNumber := parseNumber(strings.ReplaceAll(cell, ",", "."), '.')
@@ -67,5 +68,5 @@ func (h *tableHead) spacing(column int) (first, step vtime.Duration, isEven bool
 		}
 		previous = value
 	}
-	return first, step, 10*uneven <= len(h.rows)
+	return first, step, uneven
 }
