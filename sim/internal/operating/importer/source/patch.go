@@ -49,7 +49,10 @@ func (r *Reader) readJSONPatch(root *syntax.Node, o origin) {
 				child.Key = key
 				n = syntax.Node{Kind: syntax.Map, Line: n.Line, Children: []*syntax.Node{&child}}
 			}
-			r.readEtcdArguments(&n, o)
+			if !r.readEtcdArguments(&n, o) {
+				r.add(&Source{Position: o.at(operation.Line), Program: "etcd", IsTalos: true})
+			}
+			r.Sources[len(r.Sources)-1].ReplacesFlags = strings.HasPrefix(flags, target)
 		}
 	}
 }
