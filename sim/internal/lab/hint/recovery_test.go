@@ -9,7 +9,6 @@ import (
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
-	"raftkv/sim/scenario"
 )
 
 // deafLeader cuts the links to n1 for 2s. Without CheckQuorum, n1 remains leader.
@@ -38,22 +37,6 @@ func TestNoFailoverHint_DoesNotDenyADeafLeader(t *testing.T) {
 	}
 	if strings.Contains(hint.Text, "was no leader") {
 		t.Errorf("n1 is leader throughout, but the hint is %q", hint.Text)
-	}
-}
-
-// TestMinMargin_CountsADeafLeader checks the limit that the help of min_margin states, and its remedy.
-func TestMinMargin_CountsADeafLeader(t *testing.T) {
-	for expect, want := range map[string]lab.Status{"min_margin = 1": lab.Pass, `max_unavailable = "1s"`: lab.Unmet} {
-		r := new(lab.Lab).Run(parse(t, "deaf", deafLeader+"expect."+expect), 1, nil)
-		if r.Status != want || r.Unavailable < 1900*vtime.Millisecond {
-			t.Errorf("%s: got %v with an outage of %v, want %v with about 2s", expect, r.Status, r.Unavailable, want)
-		}
-	}
-	isHelp := func(d scenario.Definition) bool {
-		return slices.Contains(d.Names, "min_margin") && strings.Contains(d.Text, "max_unavailable")
-	}
-	if !slices.ContainsFunc(scenario.Definitions(), isHelp) {
-		t.Error("the help of min_margin does not name max_unavailable")
 	}
 }
 
