@@ -291,3 +291,22 @@ func BenchmarkTimeline(b *testing.B) {
 		})
 	}
 }
+
+func TestTimeline_HasUpcomingUntilEveryFaultButStallsHasBegun(t *testing.T) {
+	heal := fault.Fault{Do: record.Heal}
+	timeline := timelineOf(heal, fault.Fault{Do: record.Stall}, heal)
+	var got []bool
+	for _, change := range []func(){
+		func() { timeline.Begin(2, 0, 0) },
+		func() { timeline.Skip(0) },
+		func() { timeline.Add(heal) },
+		func() { timeline.Begin(3, 0, 0) },
+		func() { timeline.Reset([]fault.Fault{heal}) },
+	} {
+		change()
+		got = append(got, timeline.HasUpcoming())
+	}
+	if want := []bool{true, false, true, false, true}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
