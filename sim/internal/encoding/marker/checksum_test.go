@@ -29,3 +29,19 @@ func TestVerify(t *testing.T) {
 		}
 	}
 }
+
+func TestLastChecksum_FindsTheLastMatch(t *testing.T) {
+	const html, toml = "<!-- checksum 0123abcd -->", "# checksum 0123abcd"
+	for _, text := range []string{
+		"", "\n\n", html, html + "\n", "<p>a long line before it</p>" + html + "\n", html + " \n",
+		toml + "\n" + toml + "\n", toml + "\n\nadded = 1", "# checksum 0123\n",
+	} {
+		want := []int{0, 0}
+		for _, found := range checksumLine.FindAllStringIndex(text, -1) {
+			want = found
+		}
+		if from, to := lastChecksum([]byte(text)); from != want[0] || to != want[1] {
+			t.Errorf("%q: got [%d %d], want %v", text, from, to, want)
+		}
+	}
+}
