@@ -154,7 +154,8 @@ func (s *node) onPersisted(p *raft.Persistence, out *raft.Output) {
 		s.countPromise(s.id, out)
 	case s.role == raft.Leader && p.LogState.Term == s.ballot:
 		// The disk ends with an entry of this ballot, so earlier proposals are durable too.
-		s.countAccepted(s.id, s.began+1, min(p.Index, s.last()), out)
+		last := min(p.Index, s.last())
+		s.countAccepted(s.id, s.lastCounted(last)+1, last, out)
 		if p.Index >= s.selfInformedSlot {
 			s.markInformed(s.id)
 		}

@@ -149,3 +149,14 @@ func TestLeader_CountsResponsesThatOvertakeOthers(t *testing.T) {
 		t.Errorf("got slots through %d accepted and %d bytes in flight, want 4 and 0", p.accepted, p.window.inFlight)
 	}
 }
+
+func TestLastCounted_FindsTheLeadersLastOwnAcceptance(t *testing.T) {
+	var s node
+	s.id, s.began = 1, 10
+	s.acceptances = []raft.ServerSet{raft.SetOf(1), raft.SetOf(1, 2), raft.SetOf(2), 0}
+	for through, want := range map[Slot]Slot{7: 10, 10: 10, 11: 11, 12: 12, 14: 12} {
+		if got := s.lastCounted(through); got != want {
+			t.Errorf("lastCounted(%d): got %d, want %d", through, got, want)
+		}
+	}
+}
