@@ -62,7 +62,7 @@ func rankOf(key []byte) int {
 // normalize is like rewrite, but may keep the order of the other fields, which only quotations
 // show. That spares the records that are still as a server has written them.
 func (c *canonicalizer) normalize(line []byte) []byte {
-	if len(line) <= maxSample && hasEtcdHeader(line) && !mayBeReencoded(line) {
+	if isOriginal(line) {
 		return line
 	}
 	at := bytes.IndexByte(line, '{')
@@ -76,6 +76,11 @@ func (c *canonicalizer) normalize(line []byte) []byte {
 		return line
 	}
 	return c.rewrite(line)
+}
+
+// isOriginal reports whether a record is certainly as etcd wrote it, and short enough to quote.
+func isOriginal(record []byte) bool {
+	return len(record) <= maxSample && hasEtcdHeader(record) && !mayBeReencoded(record)
 }
 
 // hasEtcdHeader reports whether a record starts with the fields that etcd writes, in their order.
