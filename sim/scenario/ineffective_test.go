@@ -86,3 +86,34 @@ func TestIneffective_EditedBuiltInIsValid(t *testing.T) {
 		}
 	}
 }
+
+// The output of sim explain spells out defaults that have no effect. Only other values are errors.
+func TestIneffective_ExplainedFileIsChecked(t *testing.T) {
+	texts := []string{"raft.reads = 'stale'", "workload.stop = '1s'", "step = [{do = 'timeout', node = 'n1'}]",
+		"workload = {stop = '1s', pool = [{name = 'a', num_clients = 1, stop = '2s'}]}"}
+	for _, name := range scenarios.All() {
+		if data, _ := scenarios.Read(name); !bytes.Contains(data, []byte("\nprotocol = ")) {
+			texts = append(texts, string(data))
+		}
+	}
+	for _, text := range texts {
+		s, err := Read(inputOfText(t, text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		errs, warnings := problemsOf(inputOfText(t, string(s.Explain())))
+		if errs != nil || len(warnings) > len(toml.WarningsOf(s)) {
+			t.Errorf("%s\ngot the errors %v and the warnings %v, want no new ones", text, errs, warnings)
+		}
+	}
+	for text, want := range map[string]int{"num_nodes = 3": 1, VersionLine(): 0} {
+		s, _ := Read(inputOfText(t, text))
+		if again, _ := Read(inputOfText(t, string(s.Explain()))); again.Has("duration") {
+			t.Errorf("%s: the default duration counts as the user's", text)
+		}
+		edited := bytes.Replace(s.Explain(), []byte("[expect]\n"), []byte("[expect]\nmax_stale = '1s'\n"), 1)
+		if errs, _ := problemsOf(inputOfText(t, string(edited))); len(errs) != want {
+			t.Errorf("%s: got the errors %v for an added max_stale, want %d", text, errs, want)
+		}
+	}
+}

@@ -23,7 +23,7 @@ func warnOfHiddenDisk(r *toml.Reader, root *toml.Node, s *Scenario) {
 	timers := nodeAt(root, "raft.timers")
 	effect := slowDiskEffect(root.Child("raft").StringAt("timers"))
 	n := nodeAt(root, "study.system")
-	if n == nil && effect != unknownDiskEffect && isChosen(r, root, timers) {
+	if n == nil && effect != unknownDiskEffect && isChosen(r, timers) {
 		n = timers
 	}
 	if n != nil && c.Server.Protocol == "" && !allSyncsBlock(c) && maySlowLeaderDisk(c) {

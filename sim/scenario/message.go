@@ -144,7 +144,7 @@ func checkLostCopies(r *toml.Reader, root *toml.Node, s *Scenario) {
 	}
 	const why = "the network duplicates the messages of a client only in a session"
 	report := func(table string, i int) {
-		if n := root.Child(table).Children[i].Child("do"); isChosen(r, root, n) {
+		if n := root.Child(table).Children[i].Child("do"); isChosen(r, n) {
 			ineffective(r, n, strings.Fields(sessionKeys)...)(n.At, "%v has no effect (%s); turn "+
 				"on workload.retry and workload.sessions, or remove this [[%s]]",
 				n.Value, why, table)
@@ -162,7 +162,7 @@ func checkLostCopies(r *toml.Reader, root *toml.Node, s *Scenario) {
 	}
 	duplicates := c.Network.Duplicate != 0 || c.Ranges.Duplicate.Max != 0
 	if n := nodeAt(root, "network.duplicate"); duplicates && c.Client.NoSessions &&
-		isChosen(r, root, n) {
+		isChosen(r, n) {
 		r.Warnf(n.At, "network.duplicate affects only the messages between servers (%s)", why)
 	}
 }

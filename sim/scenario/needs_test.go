@@ -52,7 +52,8 @@ func TestNeeds_ErrorUntilMet(t *testing.T) {
 		{"num_clients = 0\nexpect.max_unavailable = '1s'", []string{"num_clients=1"}},
 		{"workload = {retry = '1s', retry_max = '9s'}\nfault = [{at = '1s', do = 'crash', node = 'n1'}]", []string{
 			"workload.route=discover", "workload.retry_max=off", "fault=[]",
-			"fault=[{at='0s',do='slow_cpu',node='n1',by='1ms'}]"}},
+			"fault=[{at='0s',do='slow_cpu',node='n1',by='1ms'}]", "fault=[{at='1s',do='isolate',node='c1'}]",
+			"fault=[{at='1s',do='cut',link={from='c1',to='n1'}}]"}},
 		{"expect.max_stale = '1s'", []string{"raft.reads=stale", "raft.reads=any"}},
 		{"expect.max_change_time = '1s'", []string{"fault=[{at='1s',do='add_node'}]", "nemesis.every=1s"}},
 	} {
