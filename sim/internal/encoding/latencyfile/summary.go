@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"raftkv/sim/internal/vtime"
@@ -17,6 +18,9 @@ var (
 	percentileWords = []string{"percentile", "percentiles", "quantile", "percent", "percentage"}
 )
 
+// bucketWords name the bounds or the numbers of a histogram's buckets.
+var bucketWords = []string{"bucket", "buckets"}
+
 // percentileLabel matches a row's label in a table of percentiles, such as p99.9 or 50%.
 var percentileLabel = regexp.MustCompile(`(?i)^(p(50|9[059][0-9.]*)|(50|9[059][0-9.]*) ?(%|th))$`)
 
@@ -28,7 +32,12 @@ func (h *tableHead) checkSummary(durations int) *Problem {
 		isEven := 10*uneven <= len(h.rows) // allow for a few rows such as 99.9
 		isSummary := false
 		switch name := h.name(column); {
+		case containsWord(name, bucketWords):
+			isSummary = column == durations || h.hasDigits(column) &&
+				(h.width > 2 || !h.numbersRows(column))
 		case column == durations:
+		case strings.EqualFold(name, "n"): // not n1, which names a server
+			isSummary = !(step == 0 && uneven == 0 || h.numbersRows(column))
 		case containsWord(name, countWords): // equal counts and row numbers are harmless
 			isSummary = !(step == 0 && uneven == 0 || step == vtime.Second && isEven)
 		case containsWord(name, percentileWords), column == 0 && h.hasPercentileLabels():
@@ -41,6 +50,28 @@ func (h *tableHead) checkSummary(durations int) *Problem {
 		}
 	}
 	return nil
+}
+
+// numbersRows reports whether a column counts up by one in most rows. Lost measurements leave gaps.
+func (h *tableHead) numbersRows(column int) bool {
+	steps, next := 0, -1
+	for _, row := range h.rows {
+		n, err := strconv.Atoi(row[min(column, len(row)-1)])
+		if err != nil {
+			continue
+		}
+		if n == next {
+			steps++
+		}
+		next = n + 1
+	}
+	return 2*steps >= len(h.rows) || len(h.rows) == 1
+}
+
+func (h *tableHead) hasDigits(column int) bool {
+	return slices.ContainsFunc(h.rows, func(row []string) bool {
+		return column < len(row) && strings.ContainsAny(row[column], "0123456789")
+	})
 }
 
 func (h *tableHead) hasPercentileLabels() bool {
