@@ -121,3 +121,12 @@ func TestRetransmit_WarnsOfLossesOfClients(t *testing.T) {
 	}
 	golden.Printf(t, "%v", warningsOfText(t, text))
 }
+
+func TestLimitOnLag_IsAnErrorForAWholeServer(t *testing.T) {
+	for metric, want := range map[string]int{"lag": 1, "catch_up": 1, "p99": 0} {
+		got, _ := problemsOf(inputOfText(t, "protocol = 'whole'\nexpect.max_cost."+metric+" = '1s'"))
+		if len(got) != want {
+			t.Errorf("%s: got the errors %v, want %d", metric, got, want)
+		}
+	}
+}

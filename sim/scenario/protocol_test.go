@@ -7,6 +7,7 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/names/claims"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
@@ -14,6 +15,10 @@ import (
 
 func init() {
 	guest.Register(guest.Protocol{Name: "plain"})
+	guest.Register(guest.Protocol{
+		Name: "whole", Whole: &claims.Server{Servers: 3, ElectionTimeout: 300 * vtime.Millisecond},
+		Boot: func(*guest.Start, guest.Host) guest.BlackBox { return nil },
+	})
 	guest.Register(guest.Protocol{Name: "ticking", Heartbeats: 2})
 	guest.Register(guest.Protocol{Name: "misspelt", Follows: []string{"prevote"}})
 	guest.Register(guest.Protocol{Name: "mischecked", Unchecked: map[string]string{"vote_uptodate": "", "a": ""}})

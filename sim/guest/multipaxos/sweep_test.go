@@ -1,9 +1,11 @@
 package multipaxos_test
 
 import (
+	"strings"
 	"testing"
 
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/scenario"
 	"raftkv/sim/trial"
 )
 
@@ -29,4 +31,19 @@ func TestFastLink_IsNotThrottled(t *testing.T) {
 	trial.Set("num_nodes=5", "num_clients=50", "workload.value_size=1000", "workload.requests_per_client=30",
 		"network.latency=1ms..10ms", "expect.max_cost={p50='26ms',p99='40ms'}").
 		Run(t, trial.Seeds(1, 5), "testdata/wan.toml")
+}
+
+func TestLimitOnLogEntries_IsAnError(t *testing.T) {
+	for metric, isMeasured := range map[string]bool{"resent": false, "entries": false, "writes": true} {
+		limit := "expect.max_cost." + metric + " = 1\n"
+		_, err := scenario.Parse("limit.toml", []byte(limit+"protocol = 'multipaxos'"))
+		if (err == nil) != isMeasured || err != nil && !strings.Contains(err.Error(), "has no effect") {
+			t.Errorf("%s: got the error %v", metric, err)
+		}
+		// A study must be able to vary the protocol.
+		set := []scenario.Assignment{{Key: "protocol", Value: "multipaxos", Origin: "-vary"}}
+		if _, err := scenario.Read(scenario.Input{Name: "limit.toml", Data: []byte(limit), Set: set}); err != nil {
+			t.Errorf("%s with an override: %v", metric, err)
+		}
+	}
 }
