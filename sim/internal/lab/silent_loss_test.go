@@ -10,9 +10,10 @@ import (
 
 const unrestricted = "storage.unrestricted = true\n"
 
-// After a silent loss, these seeds violate vote_loyal or liveness.
+// After a silent loss, these seeds violate vote_loyal, liveness, or linearizability. In the last, the server that
+// has lost data is later removed.
 func TestSilentLoss_CorrectCodePasses(t *testing.T) {
-	for seed, lieSync := range map[uint64]string{705: "0.9", 3755: "0.8", 41153: "0.3"} {
+	for seed, lieSync := range map[uint64]string{705: "0.9", 3755: "0.8", 41153: "0.3", 270104382: "0.3"} {
 		s := parse(t, "stress", "generate = true\n"+unrestricted+"storage.lie_sync = "+lieSync)
 		r := new(Lab).Run(s, seed, nil)
 		if r.Violation != nil || len(r.Excused) == 0 {
