@@ -214,6 +214,10 @@ func TestScenarios_ExpectationsDetectEachRemovedPart(t *testing.T) {
 				t.Fatalf("%s contains %q %d times, want 1", p.scenario, p.text, strings.Count(string(data), p.text))
 			}
 			text := strings.Replace(string(data), p.text, p.without, 1)
+			_, err := scenario.Parse("", []byte(text))
+			if err != nil && strings.Contains(err.Error(), "has no effect") {
+				return // another key needs that part, so the scenario is rejected
+			}
 			seeds := deeptest.Of[uint64](15, subjectSeeds)
 			l := Lab{Blind: true} // these runs must fail, and fewer checks cannot make that easier
 			if misses(&l, parse(t, p.scenario, text), seeds, seeds) == "" {
