@@ -92,7 +92,9 @@ func asInjected(f fault.Fault, began *record.Record) fault.Fault {
 	f.When = coverage.Condition{}
 	f.After = ""
 	f.Name = ""
-	if f.Node.Kind != 0 && began.Servers != 0 {
+	if f.Node.Kind == fault.Named && began.Servers != 0 {
+		f.Node.Servers = began.Servers // keeps their order
+	} else if f.Node.Kind != 0 && began.Servers != 0 {
 		f.Node = fault.Target{Kind: fault.Named, Servers: began.Servers}
 	}
 	return f
