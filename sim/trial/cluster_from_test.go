@@ -61,7 +61,11 @@ func TestFrom_BuiltInScenariosReplayOrAreRefused(t *testing.T) {
 				}
 				return
 			}
-			if _, r := getAndFinish(t, f, s); r.Status != lab.Pass {
+			// The test's get finds no key, which a few scenarios forbid.
+			isOwn := func(r *lab.Result) bool {
+				return len(r.Unmet) == 1 && strings.Contains(r.Unmet[0], "request_key_missing at most 0")
+			}
+			if _, r := getAndFinish(t, f, s); r.Status != lab.Pass && !isOwn(&r) {
 				t.Errorf("got %v %q, want a pass", r.Status, r.Unmet)
 			}
 		})
