@@ -173,8 +173,33 @@ func (j *configurations) commitment(s *testServer) error {
 	if !led || s.CommitIndex() == s.before.CommitIndex() {
 		return nil
 	}
-	committed := raft.LogState{Index: s.CommitIndex(), Term: s.applied[s.CommitIndex()-1].Term}
-	holders, m := j.held[committed], s.before.Membership()
+	m := s.before.Membership()
+	if m.IsJoint() && !s.Membership().IsJoint() { // the new voters alone may commit what follows
+		joint := max(s.before.CommitIndex(), j.lastConfiguration(s))
+		if err := j.isHeld(s, joint, m); err != nil && joint > s.before.CommitIndex() {
+			return err
+		}
+		m = s.Membership()
+	}
+	return j.isHeld(s, s.CommitIndex(), m)
+}
+
+// lastConfiguration returns the index of the last configuration that s has applied, or 0.
+func (j *configurations) lastConfiguration(s *testServer) raft.Index {
+	index := s.CommitIndex()
+	for index > 0 && s.applied[index-1].Kind != raft.Configuration {
+		index--
+	}
+	return index
+}
+
+// isHeld checks that a majority of m holds the entry that s has applied at index.
+func (j *configurations) isHeld(s *testServer, index raft.Index, m raft.Membership) error {
+	if index == 0 {
+		return nil
+	}
+	committed := raft.LogState{Index: index, Term: s.applied[index-1].Term}
+	holders := j.held[committed]
 	for id, through := range j.snapshots {
 		if through >= committed.Index {
 			holders = holders.With(raft.ServerID(id))
