@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-func TestCanonicalizer_Rewrite(t *testing.T) {
+func TestCanonical(t *testing.T) {
 	for line, want := range map[string]string{
 		`{ "took" : "1\u00b5s", "msg": "a \/ \"b\" \u003e", "level": "warn", "n": [1, {"b":1,"a":null}] }`: "" +
-			`{"level":"warn","msg":"a / \"b\" >","took":"1µs","n":[1,{"b":1,"a":null}]}`,
+			`{"level":"warn","msg":"a / \"b\" >","took":"1µs","n":[1,{"a":null,"b":1}]}`,
 
 		`n1 | {"@message": "a", "@level": "info"} {"msg": "b", "level": "info"}`: "" +
 			`n1 | {"@level":"info","@message":"a"}{"level":"info","msg":"b"}`,
@@ -23,16 +23,16 @@ func TestCanonicalizer_Rewrite(t *testing.T) {
 		if want == "" {
 			want = line
 		}
-		if got := new(canonicalizer).rewrite([]byte(line)); string(got) != want {
+		if got := canonical([]byte(line)); string(got) != want {
 			t.Errorf("%s: got %s, want %s", line, got, want)
 		}
 	}
 }
 
-func TestCanonicalizer_Normalize(t *testing.T) {
+func TestNormalized(t *testing.T) {
 	const record = `{"level":"warn","ts":"t","caller":"c","msg":"a b","n":[1,2],"took":"1/s"}`
 	check := func(line string) {
-		if got := new(canonicalizer).normalize([]byte(line)); string(got) != record {
+		if got := normalized([]byte(line)); string(got) != record {
 			t.Errorf("%q: got %s, want %s", line, got, record)
 		}
 	}
@@ -46,27 +46,27 @@ func TestCanonicalizer_Normalize(t *testing.T) {
 	}
 }
 
-// FuzzCanonicalizer checks that a record keeps its value, and that indenting it changes nothing.
-func FuzzCanonicalizer(f *testing.F) {
+// FuzzCanonical checks that a record keeps its value, and that indenting it changes nothing.
+func FuzzCanonical(f *testing.F) {
 	for _, seed := range []string{`1`, `"\u0041\\u0041\/"`, `[[], {}, {"b": -1e+3, "a": [true]}]`, `[`, `"\`, `{"`} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
 		line := []byte(`{"v":` + value + `,"msg":"m","level":"info"}`)
-		got := new(canonicalizer).rewrite(line)
-		new(canonicalizer).normalize([]byte(`{"level":` + value))
+		got := canonical(line)
+		normalized([]byte(`{"level":` + value))
 		var before, after map[string]any
 		var indented bytes.Buffer
 		if !json.Valid([]byte(value)) || json.Unmarshal(line, &before) != nil || bytes.Equal(got, line) {
 			return
 		}
 		again, _ := json.Marshal(before) // without repeated keys
-		if err := json.Unmarshal(new(canonicalizer).rewrite(again), &after); err != nil ||
+		if err := json.Unmarshal(canonical(again), &after); err != nil ||
 			!reflect.DeepEqual(before, after) {
 			t.Fatalf("%s: got %v, %v", again, after, err)
 		}
 		json.Indent(&indented, line, "", " ")
-		if spaced := new(canonicalizer).rewrite(indented.Bytes()); !bytes.Equal(spaced, got) {
+		if spaced := canonical(indented.Bytes()); !bytes.Equal(spaced, got) {
 			t.Fatalf("indented: got %s, want %s", spaced, got)
 		}
 	})
