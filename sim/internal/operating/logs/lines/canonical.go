@@ -19,20 +19,27 @@ var firstKeys = []string{
 	"level", "@level", "ts", "logger", "caller", "msg", "@message", "@module", "@timestamp", "error",
 }
 
-// normalized is like canonical, but spares the records that are still as etcd has written them. The
-// order of their other fields shows only in quotations.
+// normalized is like canonical, but spares the records that are still as etcd or hclog has written
+// them, because decoding takes ten times as long. The order of their other fields shows only in
+// quotations.
 func normalized(line []byte) []byte {
 	at := bytes.IndexByte(line, '{')
-	if at < 0 || isOriginal(line[at:]) || !bytes.Contains(line[at:], []byte(`level"`)) {
+	if at < 0 || isOriginal(line[at:]) || !bytes.Contains(line[at:], []byte(`level"`)) ||
+		hasHclogHeader(line[at:]) && isCompact(line[at:]) {
 		return line
 	}
 	return canonical(line)
 }
 
-// isOriginal reports whether a record is certainly as etcd wrote it, and short enough to quote.
+// hasHclogHeader reports whether a record starts with its level and message, as hclog sorts them.
+func hasHclogHeader(s []byte) bool {
+	s, hasLevel := bytes.CutPrefix(s, []byte(`{"@level":"`))
+	return hasLevel && bytes.HasPrefix(s[bytes.IndexByte(s, '"')+1:], []byte(`,"@message":"`))
+}
+
+// isOriginal reports whether a record is certainly as etcd wrote it.
 func isOriginal(record []byte) bool {
-	return len(record) <= maxSample && hasEtcdHeader(record) &&
-		(!mayBeReencoded(record) || isCompact(record))
+	return hasEtcdHeader(record) && (!mayBeReencoded(record) || isCompact(record))
 }
 
 // hasEtcdHeader reports whether a record starts with the fields that etcd writes, in their order.
