@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 	"sort"
+	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/vocabulary"
@@ -45,6 +46,24 @@ func (l *Log) Recent(id raft.ServerID, event uint64) []Series {
 	return all
 }
 
+// SetApart gives the last message that a server has received in an event its own line in lists. If
+// it is a reply, that line shows its request, whose payload starts with the same idSize bytes.
+func (l *Log) SetApart(id raft.ServerID, event uint64, idSize int) {
+	var last *step
+	for i := l.firstOf(event+1) - 1; i >= 0; i-- {
+		switch s := &l.steps[i]; {
+		case last == nil && (s.Event < event || s.isReturn): // a late reply already has both
+			return
+		case last == nil && s.Kind == record.Delivered && s.Peer == id:
+			last, s.isApart = s, true
+		case last != nil && s.Kind == record.Sent && s.Server == id && s.Peer == last.Server &&
+			len(last.payload) >= idSize && strings.HasPrefix(s.payload, last.payload[:idSize]):
+			last.answers = s
+			return
+		}
+	}
+}
+
 // firstOf returns the position of the first step that is not before the given event.
 func (l *Log) firstOf(event uint64) int {
 	return sort.Search(len(l.steps), func(i int) bool { return l.steps[i].Event >= event })
@@ -58,6 +77,7 @@ func (l *Log) collect(
 	type linkState struct {
 		lines, current int // current is an index in all
 		isFull         bool
+		isApart        bool // the current series takes no further message
 	}
 	var links [2][raft.MaxServers + 1]linkState // outgoing and incoming, by peer
 	isComplete, left := true, describedMax
@@ -85,8 +105,11 @@ func (l *Log) collect(
 		if s.isReturn {
 			description += fmt.Sprintf(", returned late by Call; its request was sent at %s: %s",
 				Seconds(s.request.At), l.describe(s.request))
+		} else if s.answers != nil {
+			description += fmt.Sprintf("; its request was sent at %s: %s",
+				Seconds(s.answers.At), l.describe(s.answers))
 		}
-		if link.lines == 0 || description != all[link.current].Description {
+		if link.lines == 0 || link.isApart || description != all[link.current].Description {
 			if link.lines == size.perLink || link.lines > 0 && len(all) >= size.total {
 				link.isFull, isComplete = true, false
 				continue
@@ -95,6 +118,7 @@ func (l *Log) collect(
 			all = append(all, Series{From: s.Server, To: s.Peer, Description: description})
 		}
 		all[link.current].add(&s, i)
+		link.isApart = s.isApart
 	}
 	slices.SortFunc(all, func(a, b Series) int { return a.position - b.position })
 	return all, isComplete

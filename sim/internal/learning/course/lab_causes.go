@@ -120,6 +120,8 @@ func (h *labHistory) messageSections(r *lab.Result, id string, server raft.Serve
 
 // rpcSection returns a title and a server's last RPCs through an event, or nil if there are none.
 func (h *labHistory) rpcSection(title string, server raft.ServerID, event uint64) []string {
+	const idSize = 8 // the bytes that start a request and its reply; see package mitlab
+	h.traffic.SetApart(server, event, idSize)
 	messages := traffic.Entries(server, h.traffic.Recent(server, event))
 	return titled(title, messages.Format(sectionWidth))
 }

@@ -22,6 +22,8 @@ import (
 
 // A Page builds the HTML report of one run.
 type Page struct {
+	Source view.Source // by default, the directory of a saved run
+
 	scenario     *scenario.Scenario
 	result       *lab.Result
 	initialEvent uint64 // 0 lets the page's script choose
@@ -37,6 +39,7 @@ type Page struct {
 // run, in that order of preference.
 func New(s *scenario.Scenario, result *lab.Result, event uint64) *Page {
 	p := &Page{scenario: s, result: result, initialEvent: event}
+	p.Source = view.Source{First: "go to the directory of this page", Arguments: "scenario.toml"}
 	p.chart.Protocol = s.Cluster.Server.Protocol
 	p.chart.SetPools(lab.ClientPools(s.ForSeed(result.Seed)))
 	p.view = view.New(s, result, event, p.trace.begin(), p.timeline.begin())
@@ -67,7 +70,7 @@ func (p *Page) Write(w io.Writer) error {
 	var progress gzipBuffer
 	fmt.Fprintf(progress.begin(), "%s\n", p.view.Progress(p.scenario))
 	page := templateData{
-		Heading: p.view.Heading(), Opens: p.initialEvent, Pools: lab.PoolSummaries(p.result),
+		Heading: p.view.Heading(p.Source), Opens: p.initialEvent, Pools: lab.PoolSummaries(p.result),
 		Unavailable: lab.Unavailability(p.result),
 		TOML:        string(p.scenario.Seeded(p.result.Seed).Record(scenario.Saved{})),
 		Result:      template.JS(p.result.JSON(0)), Around: template.JS(around),

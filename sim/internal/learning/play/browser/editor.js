@@ -7,9 +7,9 @@ class Editor {
   constructor(changed) {
     this.field = $("text");
     this.wrong = new Map(); // errors by line number
-    this.field.addEventListener("input", () => {
+    this.field.addEventListener("input", ({ inputType = "" }) => {
       this.draw();
-      changed();
+      changed(inputType.startsWith("insertFrom")); // whether the text was pasted or dropped
     });
     this.field.addEventListener("scroll", () => this.follow());
     this.draw();
@@ -74,6 +74,8 @@ class Editor {
     const lines = this.text.split("\n").slice(0, line), at = lines.join("\n").length;
     this.field.focus();
     this.field.setSelectionRange(at - lines.at(-1).length + column - 1, at);
+    const { scrollHeight, clientHeight } = this.field, share = (line - 0.5) / this.text.split("\n").length;
+    this.field.scrollTop = ($("lines").children[line - 1]?.offsetTop ?? share * scrollHeight) - clientHeight / 2;
   }
 
   draw() {

@@ -112,6 +112,9 @@ function entry2Stays(answer) {
   return all && fails("commit_own_term")(answer) && run.records.findLast(got);
 }
 
+const isVoteOfN3 = r => r.kind === "sent" && r.message === "RequestVoteResponse" && r.success && r.server === "n3" &&
+  r.peer === "n1";
+
 // isSameBut reports whether text and first differ at most in the value of key.
 function isSameBut(key, text, first) {
   const rest = text => text.split("\n").map(line => line.trim()).filter(line => line && !line.startsWith(key + " ="));
@@ -123,9 +126,9 @@ const allowsForDrift = ({ values }) => parseFloat(valueIn(values, "clock", "rho"
 
 // Each lesson has a description (see), a task, a hint, and a success test (done). The page shows learned, a text or
 // a function of the run, after a success. After a failure it shows the first explanation in missed whose condition
-// holds; a condition may return a record to link to. controls lists the optional controls that the lesson needs, and
-// view is the argument of Play.lookAround. A lesson that isAboutElections shows no logs, and one that followsLeader
-// uses actOnAnyLeader.
+// holds; a condition may return a record to link to. Feedback states nothing about the run that its condition has not
+// checked. controls lists the optional controls that the lesson needs, and view is the argument of Play.lookAround. A
+// lesson that isAboutElections shows no logs, and one that followsLeader uses actOnAnyLeader.
 const lessons = [
   { title: "1. Leader election", name: "election", text: leaderless, seed: "42", controls: ["seed"],
     view: { moment: 0, span: 600, plays: true }, isAboutElections: true, followsLeader: true,
@@ -136,15 +139,14 @@ const lessons = [
     hint: "Wait until a leader is elected. Then press its button next to “Act at the cursor”, and choose Crash.",
     done: ({ run }) => successor(run),
     learned: ({ run, values }) => run.faults.all.some(f => f.verb === "stand" && f.event <= successor(run).event)
-      ? `You forced a timeout, so a server became a candidate without waiting for its timer. Normally the leader's
-        heartbeats prevent that. To see the timers run down, press Undo and crash the leader instead.`
-      : `Followers stopped receiving heartbeats, so their timers ran down, and one of them timed out and won the
-        election. Timeouts are randomized (§5.2), so the winner depends on the seed.` +
+      ? `You forced a timeout, which starts an election without waiting for the timer. Normally the leader's heartbeats
+        prevent that.`
+      : `Another server won an election. A follower starts one when its timer runs out before a heartbeat resets it.
+        Timeouts are randomized (§5.2), so the winner depends on the seed.` +
         (/^node = "leader"/m.test(values) ? " Try other seeds." : ""),
     missed: [
-      [crashedLeader, "the run ended without electing a different leader. Crash the leader earlier."],
+      [crashedLeader, "the leader crashed, but the run ended before another server was elected."],
       [happened("crashed"), "the server that crashed was not the leader at that time."],
-      [() => true, "the leader keeps resetting the followers' election timers, so no follower starts an election."],
     ] },
   { title: "2. Split vote", name: "split-vote", controls: ["message", "zoom"],
     view: { moment: 121, span: 400 }, isAboutElections: true,
@@ -154,10 +156,9 @@ const lessons = [
     hint: `One candidate's RequestVote must arrive late or not at all. Press ‹ to go back to before the timeout, and
       crash n2. Or go to the event in which n4 receives n2's RequestVote, and drop the current message.`,
     done: leads("", 1),
-    learned: `A majority of four servers is three, so one candidate must reach both followers first. Randomized
-      election timeouts make that likely (§5.2).`,
-    missed: [[() => true, `term 1 still has no leader. Both candidates send RequestVote at 101ms, and a message in
-      flight is delivered even if its sender crashes. Crash a candidate before then, or drop a message.`]] },
+    learned: `A majority of four servers is three. Randomized election timeouts make it likely that one candidate
+      collects those votes before another starts (§5.2).`,
+    missed: [] },
   { title: "3. Lost vote", name: "lost-vote", text: contested, seed: "1", bug: "vote-lost-at-restart",
     view: { moment: 302, span: 600 }, isAboutElections: true, controls: ["zoom"],
     see: `n1 and n2 both request n3's vote in term 1. n3 grants it to n1 and rejects n2. However, this
@@ -165,12 +166,11 @@ const lessons = [
     task: "Make both n1 and n2 leaders in term 1.",
     hint: "Crash n3 after it votes for n1, and restart it before n2's RequestVote arrives.",
     done: fails("election_safety"),
-    learned: `n3 voted twice in one term. It had persisted votedFor, as Figure 2 requires, but did not read it back
-      on restart. The two leaders could now commit conflicting entries.`,
+    learned: `A server voted twice in one term. Persisting votedFor, as Figure 2 requires, helps only if it is read
+      back on restart. The two leaders could now commit conflicting entries.`,
     missed: [
-      [answer => !happened("crashed", "n3")(answer), "n3 remembers that it voted for n1. What would make it forget?"],
-      [answer => time(happened("crashed", "n3")(answer)) <= 302, "n3 crashed before it sent its vote to n1 at 302ms."],
-      [() => true, "n3 must have restarted by the time n2's RequestVote arrives at 351ms."],
+      [answer => !happened("crashed", "n3")(answer), "n3 has not crashed. What would make it forget its vote?"],
+      [({ run }) => !run.records.some(isVoteOfN3), "n3 has not sent n1 its vote."],
     ] },
   { title: "4. Conflicting logs", name: "logs", text: deposed, view: { moment: 1990 }, controls: ["election"],
     see: `Look at the logs below the diagram. n1 has been isolated since 1s, and its log ends with uncommitted entries
@@ -181,14 +181,12 @@ const lessons = [
       Press › next to “election” until another server is the leader. Then choose “Heal all links” for any server.`,
     done: happened("truncated", "n2"),
     learned: `A new leader overwrites conflicting entries in its followers' logs (§5.3). No acknowledged write is
-      lost: these entries never reached a majority, so no client was told that they had succeeded.`,
+      lost: Raft overwrites only uncommitted entries, and responds to a client only after the commit.`,
     missed: [
       [({ run }) => lastLeader(run) === "n2", `n2 is still the most recent leader, so its entries are not
         overwritten. Isolate it while clients are still sending requests, until the others elect a new leader.`],
       [({ run }) => areLinksBroken(run, run.end - 1) && elected(run, lastLeader(run)),
-        "n2 has not heard from the new leader. Heal the links."],
-      [() => true, `all of n2's entries reached a majority, so they are kept. A client must send n2 a request while
-        it is isolated.`],
+        "some links are still cut at the end of the run. Heal them."],
     ] },
   { title: "5. Figure 8", name: "figure-8", bug: "older-term-counted", seed: "1", controls: ["violation", "zoom"],
     see: `Two different entries have index 2: n1 appended one in term 1, and n3 appended the other in term 2 and
@@ -201,12 +199,11 @@ const lessons = [
     done: entry2Stays,
     learned: `Once n2's last entry has a higher term than n3's, n3 cannot win an election. This is why a leader commits
       only entries of its current term by counting replicas; earlier entries are committed with them (§5.4.2). The bug
-      still violates that rule, but this time no entry was lost.`,
+      still violates that rule, but this time entry 2 survived.`,
     missed: [
       [answer => !fails("commit_own_term")(answer), "n1 no longer commits entry 2 too early. Undo your change."],
-      [({ run }) => elected(run, "n3", 4) || lastLeader(run) === "n3", `n3 still wins n2's vote, because n3's last
-        entry is from term 2 and n2's is from term 1. Which server could give n2 an entry from a later term?`],
-      [() => true, "at the end of the run, some server has not committed entry 2 of term 1."],
+      [({ run }) => elected(run, "n3", 4) || lastLeader(run) === "n3", `n3 becomes leader again. Which server could
+        give n2 an entry from a later term, so that n2 refuses to vote for n3?`],
     ] },
   { title: "6. Stale read", name: "lease-drift", seed: "1", controls: ["rho", "violation"],
     see: `n1 uses lease reads: after a majority acknowledges a heartbeat, it serves reads locally for as long as its
@@ -216,27 +213,25 @@ const lessons = [
     hint: `“Allowed drift” (rho in the scenario) is the clock drift that leases allow for. A larger value shortens the
       lease. Raise it until it covers the drift of these clocks.`,
     done: (answer, text, first) => !answer.heading.violation && allowsForDrift(answer) && isSameBut("rho", text, first),
-    learned: `n1 now allows for this much drift, so its lease expires in time. It must then confirm its leadership
-      with a majority before it responds to c2, which it cannot do while it is isolated. The read fails instead of
-      returning a stale value.`,
+    learned: `n1 now allows for this much drift, so its lease expires in time. Without a lease, a leader
+      must confirm its leadership with a majority before it serves a read, which it cannot do while it is isolated.`,
     missed: [
-      [({ heading }) => heading.violation, `n1 still serves c2's read locally while n2 is leader. Its lease must
-        expire sooner.`],
+      [({ heading }) => heading.violation, "a check still fails. A lease must expire before another leader is elected."],
       [({ values }) => !hasLeases(values), "you turned off lease reads. Keep them on, and make them safe."],
-      [answer => !allowsForDrift(answer), `this read is no longer stale, but an earlier one could be: the clocks drift
-        more than the lease allows for.`],
-      [() => true, `no read is stale, but you changed the conditions. Undo that: the faults, clock drift, network, and
-        clients must stay as they were.`],
+      [answer => !allowsForDrift(answer), `no check fails in this run, but the allowed drift is still below the 50% of
+        this lesson's clocks.`],
+      [(_, text, first) => !isSameBut("rho", text, first), `you changed more than the allowed drift. Undo that: the
+        faults, clock drift, network, and clients must stay as they were.`],
     ] },
   { title: "Two leaders", ...calm, controls: ["zoom"], task: "Make two servers leaders at the same time.",
     hint: "An isolated leader does not learn that a new leader was elected.", done: seen("two_leaders"),
-    learned: "The two leaders have different terms. The old one cannot commit anything, because it has no majority." },
+    learned: "Raft allows two leaders in different terms. The old one cannot commit new entries without a majority." },
   { title: "Cause a split vote", ...calm, controls: ["zoom"],
     text: calm.text.replace("[raft]", "[raft]\npre_vote = false"),
     task: "Make an election end in a split vote.",
     hint: "Crash the leader. Then force an election timeout on three servers without moving the cursor.",
     done: seen("split_vote"),
-    learned: "No candidate won a majority, so the cluster needed another election in a higher term." },
+    learned: "If no candidate wins a majority, the cluster needs another election in a higher term." },
   { title: "Disruptive server", ...calm, controls: ["editor", "zoom"],
     task: "Force a healthy leader to step down.",
     hint: `Force an election timeout on a follower. If nothing changes, set pre_vote and check_quorum to false in the

@@ -9,7 +9,8 @@ class Play extends Page {
     super();
     this.simulator = new Simulator(compiled());
     this.name = document.body.dataset.name;
-    this.editor = new Editor(() => {
+    this.editor = new Editor(isPasted => {
+      if (isPasted && isLog(this.editor.text)) return this.serverLogs.add([pasted(this.editor.text)]);
       this.seedField.followsText = true;
       this.change(true);
     });
@@ -72,7 +73,6 @@ class Play extends Page {
 
   // change handles an edit of the text or the seed.
   change(isTyped) {
-    if (isLog(this.editor.text)) return this.serverLogs.add([pasted(this.editor.text)]);
     this.past.add(this.state, isTyped);
     return this.again();
   }
@@ -127,16 +127,19 @@ class Play extends Page {
     await this.seedField.agree();
     if (!isStill()) return;
     const { state } = this, file = { ...state, name: state.name + ".toml" };
+    const isNew = !state.logs.length && state.text !== this.shown?.state.text;
+    const draft = isNew ? { state, packed: await packed(state.text) } : undefined;
+    if (!isStill()) return;
+    this.draft = draft; // a scenario that has no run
+    if (draft && this.past.canUndo) this.remember(); // the run may take long
     const slow = setTimeout(() => showStatus("running", "Running… ", this.halt), Play.stopAfter);
     this.simulator.use(this.bugs.number);
     const { logs } = state, asked = logs.length ? this.simulator.read(logs) : this.simulator.run(file);
     const answer = await asked.catch(error =>
       ({ mistakes: [{ text: `internal error in the simulator: ${error.message}` }] }));
     clearTimeout(slow);
-    const isDraft = !answer?.heading && !logs.length && state.text !== this.shown?.state.text;
-    const draft = isDraft ? { state, packed: await packed(state.text), isStopped: !answer } : undefined;
     if (!isStill()) return;
-    this.draft = draft; // a scenario that has no run
+    this.draft = draft && !answer?.heading ? { ...draft, isStopped: !answer } : undefined;
     if (!answer?.heading && !logs.length) this.remember();
     document.body.classList.toggle("stale", !answer?.heading && !answer?.told);
     if (!answer) return showStatus("stopped", "Stopped. ", this.resume);

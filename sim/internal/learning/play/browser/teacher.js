@@ -83,7 +83,7 @@ class Lessons {
     const { text } = this.page.state, first = this.state(number).text;
     const done = lesson.done(answer, text, first), isTry = text.trim() !== first.trim();
     $("done").textContent = done ? "✓ Solved" : "";
-    $("outcome").replaceChildren(...done ? learned(lesson, done, answer) : isTry ? missed(lesson, answer) : []);
+    $("outcome").replaceChildren(...done ? learned(lesson, done, answer) : isTry ? missed(lesson, answer, text, first) : []);
     $("next").hidden = !done || lesson === lessons.at(-1);
   }
 }
@@ -94,10 +94,10 @@ function learned({ learned }, { event }, answer) {
   return [...event ? [linkTo(event, "Go to the event"), ". "] : [], words];
 }
 
-// missed returns the feedback for a failed attempt.
-function missed({ missed = [] }, answer) {
-  for (const [i, [isSo, words]] of missed.entries()) {
-    const found = isSo(answer);
+// missed returns the feedback for a failed attempt. If no explanation applies, it repeats the task and the hint.
+function missed({ missed, task, hint }, ...attempt) {
+  for (const [i, [isSo, words]] of (missed ? [...missed, [() => true, `${task} ${hint}`]] : []).entries()) {
+    const found = isSo(...attempt);
     if (!found) continue;
     const link = found.event ? [" ", linkTo(found.event, "Go to the event")] : [];
     return [element("b", { "data-reason": i + 1 }, "Not yet: "), words, ...link];

@@ -47,8 +47,9 @@ class Ring {
     const { words } = this.run, texts = [];
     for (const server of servers) {
       const { group, term, log, vote, timer } = this.servers.get(server.name);
-      group.setAttribute("class", "server " + server.look);
-      term.textContent = server.life === "running" ? `${words.Term} ${server.term || (words.Origin ? "?" : 0)}` : server.life;
+      const { isLearner } = server, isUp = server.life === "running", hasTerm = isUp || server.term > 0;
+      group.setAttribute("class", "server " + server.look + (isLearner ? " learner" : ""));
+      term.textContent = hasTerm ? `${words.Term} ${server.term || (words.Origin ? "?" : 0)}` : server.life;
       log.textContent = server.end ? `${server.commit}/${server.end}` : "";
       if (words.Level) log.textContent = server.applied || "";
       const isLong = log.textContent.length > 7; // too wide for the circle, so it goes below, and the vote moves down
@@ -56,11 +57,12 @@ class Ring {
       log.classList.toggle("gave", isLong);
       vote.setAttribute("y", this.radius + (isLong ? 29 : 21));
       if (words.Level && server.look === "running") term.textContent = "";
-      vote.textContent = server.vote ? `${words.VoteFor} ${server.vote}` : "";
+      const voted = server.vote ? `${words.VoteFor} ${server.vote}` : "";
+      vote.textContent = [!isUp && hasTerm && server.life, isLearner && "learner", voted].filter(Boolean).join(", ");
       const countdown = $("timers").checked && this.run.timers.running(server, event, moment);
       timer.setAttribute("stroke-dasharray", `${countdown ? fractionLeft(countdown, moment) : 0} 2`);
-      const inTerm = words.Level && !server.term ? "" : ` in ${words.Term} ${server.term} ${vote.textContent}`;
-      texts.push(`${server.name} ${this.run.own(server.look)}${inTerm}`);
+      const inTerm = words.Level && !server.term ? "" : ` in ${words.Term} ${server.term} ${voted}`;
+      texts.push(`${server.name} ${this.run.own(server.look)}${isLearner ? " (learner)" : ""}${inTerm}`);
     }
     this.label.textContent = texts.join(", ");
     this.links.draw(servers, moment);

@@ -177,12 +177,12 @@ function describe(run, { message, request, fault, timer, tooltip }) {
     return `${who}: ${what}; ${fate}` + (message.why ? ` (${message.why})` : "");
   }
   const answer = request.answer ? ` (${request.answer})` : "";
-  const effect = request.wrong ? "not linearizable" : run.presenter.effectOf(request);
+  const effect = request.wrong ? "not linearizable" : run.presenter.effectOf(request, run);
   const { length } = request.attempts.all, late = lateness(request.record);
   const latency = request.to - request.from + (request.record.waited_ns ?? 0) / 1e6; // as in metrics.DueAt
   return `${request.who} ${request.words}: ${run.outcomes[request.outcome]}${answer} ` +
     `after ${roundedDuration(latency)}${length > 1 ? ` and ${length} attempts` : ""}` +
-    `${late && "; sent " + late}; ${effect}`;
+    `${late && "; sent " + late}${effect && "; " + effect}`;
 }
 
 function listenToOverview(page) {
