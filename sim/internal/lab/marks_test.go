@@ -188,6 +188,14 @@ workload.script = [
   {at = '0s', client = 'c1', put = 'k', value = 'a'},
   {at = '0s', client = 'c1', append = 'k', value = {bytes = 'x', size = 4194304}},
 ]`,
+		"quick restart": `network.latency = '20ms'
+raft.first_leader = 'n1'
+fault = [{at = '100ms', do = 'crash', node = 'n2', for = '1ms'}]`,
+		"long stale log": `num_nodes = 3
+raft = {first_leader = 'n1', snapshot_every = 1, trailing_entries = 0}
+workload = {requests_per_client = 1, start = '100ms', timeout = '2s', mix = {write = 1}}
+fault = [{at = '90ms', do = 'isolate', node = 'n1', for = '1s'}]
+expect.min_answered_ratio = 0`,
 		"tcp":    "network = {retransmit = '1ms', loss = 0.1}",
 		"backup": "fault = [{at = '1ms', do = 'revert_disk', node = 'n2', for = '10ms'}]",
 	} {

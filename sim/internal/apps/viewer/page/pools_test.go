@@ -68,12 +68,12 @@ func TestChartsEndWithTheLoad(t *testing.T) {
 	}
 }
 
-// The load ends during the stall, so the outage in the header is too short. A hint says so.
+// The load ends before the stall, so the header shows no outage. A hint says why.
 func TestHeaderShowsHints(t *testing.T) {
 	const shortLoad = `num_nodes = 3
 		num_clients = 10
 		workload = {requests_per_client = 45, mix = {write = 1}}
-		fault = [{at = "1s", do = "stall_store", node = "leader", for = "5s"}]
+		fault = [{at = "2s", do = "stall_store", node = "leader", for = "5s"}]
 		`
 	for expect, want := range map[string]lab.Status{"": lab.Pass, "expect.min_leaders = 2": lab.Unmet} {
 		path, r := pageOfScenario(t, parse(t, shortLoad+expect), 1, 0)
