@@ -90,7 +90,8 @@ expect.min_answered_ratio = 1.0`, 1000 * ms, 1500 * ms},
 		{`fault = [{at = "1s", ` + crash + `}]`, 1500 * ms, 1520 * ms},
 		{`fault = [{at = "1s", do = "crash", node = "n2"}]`, 1000 * ms, 1020 * ms},
 		{`fault = [{at = "1s..2s", ` + crash + `}]`, 1500 * ms, 2520 * ms},
-		{`fault = [{at = "1s", as = "a", ` + crash + `}, {after = "a", wait = "1s", ` + crash + `}]`, 3000 * ms, 3020 * ms},
+		{`fault = [{at = "1s", as = "a", ` + crash + `}, {after = "a", wait = "1s", ` + crash + `}]`,
+			3000 * ms, 3020 * ms},
 	} {
 		t.Run(c.file, func(t *testing.T) {
 			f, s, err := factoryFrom(t, scenario.Input{Name: "load.toml", Data: []byte(c.file)})

@@ -70,10 +70,10 @@ func (p *Page) Write(w io.Writer) error {
 	var progress gzipBuffer
 	fmt.Fprintf(progress.begin(), "%s\n", p.view.Progress(p.scenario))
 	page := templateData{
-		Heading: p.view.Heading(p.Source), Opens: p.initialEvent, Pools: lab.PoolSummaries(p.result),
-		Unavailable: lab.Unavailability(p.result),
-		TOML:        string(p.scenario.Seeded(p.result.Seed).Record(scenario.Saved{})),
-		Result:      template.JS(p.result.JSON(0)), Around: template.JS(around),
+		Heading: p.view.Heading(p.Source), Opens: p.initialEvent,
+		Pools: lab.PoolSummaries(p.result), Unavailable: lab.Unavailability(p.result),
+		TOML:   string(p.scenario.Seeded(p.result.Seed).Record(scenario.Saved{})),
+		Result: template.JS(p.result.JSON(0)), Around: template.JS(around),
 		Trace: p.trace.text(), Story: p.timeline.text(), Progress: progress.text(),
 	}
 	for _, picture := range p.Charts() {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
+	"maps"
 	"math/bits"
 	"slices"
 )
@@ -16,7 +17,8 @@ import (
 
 // firstKeys orders the keys as zap and hclog write them.
 var firstKeys = []string{
-	"level", "@level", "ts", "logger", "caller", "msg", "@message", "@module", "@timestamp", "error",
+	"level", "@level", "ts", "logger", "caller", "msg", "@message", "@module", "@timestamp",
+	"error",
 }
 
 // normalized is like canonical, but spares the records that are still as etcd or hclog has written
@@ -147,7 +149,7 @@ func appendCanonical(out []byte, value any) []byte {
 		}
 	}
 	first := len(fields)
-	for key := range object {
+	for _, key := range slices.Sorted(maps.Keys(object)) {
 		add(key)
 	}
 	slices.SortFunc(fields[first:], func(a, b []byte) int {
