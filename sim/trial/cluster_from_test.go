@@ -84,7 +84,7 @@ func TestFrom_CaseIsNoLongerThanItHasToBe(t *testing.T) {
 		{`workload = {start = "1s", stop = "90s"}`, 300 * ms, 301 * ms},
 		{`workload = {requests_per_client = 10, think_time = "100ms"}`, 300 * ms, 301 * ms},
 		{`workload = {requests_per_client = 10, think_time = "100ms"}
-expect.min_answered_ratio = 1.0`, 1000 * ms, 1500 * ms},
+expect.min_answered_ratio = 1.0`, 1000 * ms, 2100 * ms},
 		{`duration = "2s"`, 2000 * ms, 2000 * ms},
 		{`workload.script = [{at = "2s", client = "c1", get = "y", expect = "key missing"}]`, 2000 * ms, 2100 * ms},
 		{`fault = [{at = "1s", ` + crash + `}]`, 1500 * ms, 1520 * ms},
@@ -103,5 +103,26 @@ expect.min_answered_ratio = 1.0`, 1000 * ms, 1500 * ms},
 				t.Errorf("got %v after %v, want a pass after %v to %v", r.Status, d, c.least, c.most)
 			}
 		})
+	}
+}
+
+// A case with expectations lasts until its last fault has had its effect, and a short one does not
+// end before the first election.
+func TestFrom_ExpectationsGetTheVerdictOfTheScenario(t *testing.T) {
+	const leader = `{at = "1s", do = "isolate", node = "leader"}`
+	for file, want := range map[string]lab.Status{
+		"fault = [" + leader + "]\nexpect.max_unavailable = '50ms'":      lab.Unmet,
+		"fault = [" + leader + "]\nexpect.min_leaders = 2":               lab.Pass,
+		"workload.arrivals.rate = 200\nexpect.min_answered_ratio = 0.99": lab.Pass,
+		"fault = [{at = '1s', do = 'crash', nodes = ['n1', 'n2', 'n3']}]\n" +
+			"expect.max_unavailable = '2s'": lab.Unmet,
+	} {
+		f, _, err := factoryFrom(t, scenario.Input{Name: "load.toml", Data: []byte(file)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := f.Start(1).Finish(); r.Status != want {
+			t.Errorf("%s: got %v %q, want %v", file, r.Status, r.Unmet, want)
+		}
 	}
 }
