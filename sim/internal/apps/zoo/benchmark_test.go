@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"raftkv/scenarios"
 	"raftkv/sim/internal/testutil/golden"
 )
 
@@ -123,7 +124,8 @@ func TestTheCodeOfAHunt(t *testing.T) {
 func TestStagesOfAHunt(t *testing.T) {
 	h := Search{Stages: blindStages()}
 	first := map[string]uint64{}
-	for runs := uint64(0); runs < 20_000; runs++ {
+	stress := len(scenarios.Storms())
+	for runs := range uint64(2500*stress + 26*(len(scenarios.Sound())-stress)) {
 		scenarios, rest := h.next(runs)
 		if rest.First != first[scenarios[0]]+1 {
 			t.Fatalf("run %d: %s has seed %d after seed %d", runs+1, scenarios[0], rest.First, first[scenarios[0]])
