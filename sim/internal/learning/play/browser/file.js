@@ -7,7 +7,8 @@ const bugLine = new RegExp(`^${bugComment}.* -bug (\\S+)\\r?\\n`, "m");
 // saveScenario downloads the scenario in the editor, with its seed and its bug.
 function saveScenario({ state: { name, text, seed, bug }, patcher }) {
   const comment = bug && `${bugComment}${word(name + ".toml")} -bug ${bug}\n`;
-  const isSeed = /^(\d{1,20}|0x[\da-fA-F]{1,16}|[\da-fA-F]{40}|[\da-fA-F]{64})$/.test(seed); // see ParseSeed
+  const isHash = /^([\da-f]{40}|[\da-f]{64})$/i.test(seed); // see ParseSeed
+  const isSeed = isHash || /^(\d+|0x[\da-fA-F]+)$/.test(seed) && BigInt(seed) < 2n ** 64n;
   patcher.apply({ text }, isSeed ? assignment("", "seed", quoted(seed)) : "",
     seeded => save(name + ".toml", "text/plain", comment + (seeded || text).replace(bugLine, "")));
 }

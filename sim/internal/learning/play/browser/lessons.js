@@ -180,8 +180,8 @@ const lessons = [
     hint: `Soon after n1 has truncated its log, isolate n2. Clients keep sending it requests that it cannot commit.
       Press › next to “election” until another server is the leader. Then choose “Heal all links” for any server.`,
     done: happened("truncated", "n2"),
-    learned: `A new leader overwrites conflicting entries in its followers' logs (§5.3). No acknowledged write is
-      lost: Raft overwrites only uncommitted entries, and responds to a client only after the commit.`,
+    learned: `A new leader overwrites conflicting entries in its followers' logs (§5.3).
+      Raft overwrites only uncommitted entries, and responds to a client only after the commit.`,
     missed: [
       [({ run }) => lastLeader(run) === "n2", `n2 is still the most recent leader, so its entries are not
         overwritten. Isolate it while clients are still sending requests, until the others elect a new leader.`],

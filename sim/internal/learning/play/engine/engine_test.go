@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/analysis/coverage"
@@ -110,6 +111,9 @@ func TestRunsEnd(t *testing.T) {
 	var result struct{ Events uint64 }
 	if err := json.Unmarshal(answer.Result, &result); err != nil || result.Events != eventsMax {
 		t.Errorf("got %d events and error %v, want %d events", result.Events, err, eventsMax)
+	}
+	if part := answer.Heading.Part; !strings.HasSuffix(part, " -o part.html") {
+		t.Errorf("got %q, want nothing after the command", part)
 	}
 	golden.Printf(t, "%s", answer.Heading.Part)
 }

@@ -47,7 +47,8 @@ class Ring {
     const { words } = this.run, texts = [];
     for (const server of servers) {
       const { group, term, log, vote, timer } = this.servers.get(server.name);
-      const { isLearner } = server, isUp = server.life === "running", hasTerm = isUp || server.term > 0;
+      const { isLearner } = server, isUp = server.life === "running";
+      const hasTerm = isUp || server.term > 0 && server.life !== "?"; // the term is unknown after a real log ends
       group.setAttribute("class", "server " + server.look + (isLearner ? " learner" : ""));
       term.textContent = hasTerm ? `${words.Term} ${server.term || (words.Origin ? "?" : 0)}` : server.life;
       log.textContent = server.end ? `${server.commit}/${server.end}` : "";
