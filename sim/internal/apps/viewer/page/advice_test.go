@@ -1,0 +1,61 @@
+package page_test
+
+import (
+	"html"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/testutil/deeptest"
+)
+
+// TestLongRun_PrintsACommandThatWorks follows the advice on a page, and expects the next part of the same run.
+func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
+	deeptest.Only(t, "it builds sim, and the runs are long")
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("there is no sh here")
+	}
+	dir := t.TempDir()
+	if out, err := exec.Command("go", "build", "-o", dir, "raftkv/sim").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	const long = "num_nodes = 3\nduration = \"1h\"\nworkload.requests_per_client = 8000\n"
+	if err := os.WriteFile(filepath.Join(dir, "long run.toml"), []byte(long), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	// write runs a command in a subdirectory, and returns the page that it writes there.
+	write := func(in, command, page string) string {
+		t.Helper()
+		cmd := exec.Command("sh", "-c", command)
+		cmd.Dir = filepath.Join(dir, in)
+		cmd.Env = append(os.Environ(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", command, err, out)
+		}
+		data, err := os.ReadFile(filepath.Join(cmd.Dir, page))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return html.UnescapeString(string(data))
+	}
+	advice := regexp.MustCompile(`Showing events (\d+ to \d+) .*run: (sim [^<]*)`)
+	hash := regexp.MustCompile(`trace hash +[0-9a-f]{16}`)
+	for page, command := range map[string]string{
+		"saved/index.html": `sim run 'long run.toml' -seed 7 -q -out saved`,
+		"first.html":       `sim export html 'long run.toml@7' -set 'workload.keys=["a", "b"]' -o first.html`,
+	} {
+		first := write(".", command, page)
+		m := advice.FindStringSubmatch(first)
+		if m == nil {
+			t.Fatalf("%s: the page has no advice", command)
+		}
+		next := write(filepath.Dir(page), m[2], "part.html")
+		if want := hash.FindString(first); want == "" || hash.FindString(next) != want ||
+			strings.Contains(next, "Showing events "+m[1]+" ") {
+			t.Errorf("%s: want another part of the run with %q", m[2], want)
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package course
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/text"
+)
+
+func TestLab_DefaultSearchFindsFigure8(t *testing.T) {
+	deeptest.Only(t, "the search takes several seconds")
+	v := gradeLab(t, labSolution, "figure-8", len(LabParts), 0)
+	if v.Failure == nil || v.Failure.Step != partLog || v.Failure.ID != "divergence" {
+		t.Errorf("want a divergence in part %d:\n%s", partLog, v.Text(text.Width))
+	}
+}
+
+// TestLab_VotesAreCheckedInAnyReply runs each form of the reply with and without a lost vote.
+func TestLab_VotesAreCheckedInAnyReply(t *testing.T) {
+	deeptest.Only(t, "it compiles other modules")
+	for name, changes := range map[string][]string{
+		"third field": {
+			"VoteGranted bool", "Voter int; VoteGranted bool",
+			"isCurrent, lastTerm :=", "reply.Voter = rf.me; isCurrent, lastTerm :=",
+		},
+		"other name": {"VoteGranted", "OK"},
+		"rejection": {
+			"VoteGranted bool", "Rejected bool",
+			"!reply.VoteGranted", "reply.Rejected",
+			"isCurrent, lastTerm :=", "reply.Rejected = true; isCurrent, lastTerm :=",
+			"reply.VoteGranted = args.CandidateId, true", "reply.Rejected = args.CandidateId, false",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := changedLab(t, changes)
+			if m := findInPart(t, loadLabFrom(t, dir, "vote-not-saved"), partPersistence); m.ID != "two-votes" {
+				t.Errorf("got %s, want two-votes:\n%s", m.ID, strings.Join(m.Lines, "\n"))
+			}
+			g := loadLabFrom(t, dir, "none")
+			for seed := range uint64(5) {
+				run := labRun{labScenario: labScenario{part: partPersistence, name: "votes"}, servers: 5, seed: seed}
+				if r := g.run(run, nil); g.err != nil || isFailure(&r) {
+					t.Errorf("without the bug, seed %d has violation %v, error %v", seed, r.Violation, g.err)
+				}
+			}
+		})
+	}
+}
+
+// changedLab returns the directory of a copy of the test solution. changes holds pairs of old and new text.
+func changedLab(t *testing.T, changes []string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(labSolution)); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(dir, "raft.go")
+	source, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := 0; i < len(changes); i += 2 {
+		if !strings.Contains(string(source), changes[i]) {
+			t.Fatalf("the solution has no %q", changes[i])
+		}
+	}
+	write(t, path, strings.NewReplacer(changes...).Replace(string(source)))
+	return dir
+}
+
+// TestLab_ReportEndsWithTheCausingRPC has leaders that panic at a reply, and name its sender and its request.
+func TestLab_ReportEndsWithTheCausingRPC(t *testing.T) {
+	deeptest.Only(t, "the search takes several seconds")
+	cause := regexp.MustCompile(`(n\d) accepts &\{(Term:\d+ PrevLogIndex:\d+ PrevLogTerm:\d+ LeaderCommit:\d+)`)
+	dir := changedLab(t, []string{
+		"var reply Reply", "var reply Reply; sent := time.Now()",
+		"case rf.term != term:", `case rf.term != term:
+		case reply.Success && (bug == "overtaken" && last < rf.matchIndex[peer] ||
+			bug == "late" && time.Since(sent) > 1500*time.Millisecond):
+			log.Panicf("n%d accepts %+v", peer+1, args)`,
+	})
+	for bug, part := range map[string]int{"overtaken": partLog, "late": partElection} {
+		m := findInPart(t, loadLabFrom(t, dir, bug), part)
+		report := strings.Join(m.Lines, "\n")
+		want := cause.FindStringSubmatch(strings.Join(strings.Fields(report), " "))
+		_, list, found := strings.Cut(report, "Last RPCs")
+		if want == nil || !found {
+			t.Fatalf("%s: the report lacks the panic or the RPCs:\n%s", bug, report)
+		}
+		list, _, _ = strings.Cut(list, "\n\n")
+		starts := regexp.MustCompile(`(?m)^ *\d+\.\d+s`).FindAllStringIndex(list, -1)
+		last := strings.Join(strings.Fields(list[starts[len(starts)-1][0]:]), " ")
+		reply, request, _ := strings.Cut(last, "its request was sent at")
+		if !strings.Contains(reply, want[1]) || !strings.Contains(reply, "Success:true") ||
+			strings.Contains(reply, "returned late") != (bug == "late") || !strings.Contains(request, want[2]) {
+			t.Errorf("%s: the last RPC is %q, want the reply of %s to %s:\n%s", bug, last, want[1], want[2], report)
+		}
+	}
+}
