@@ -106,3 +106,13 @@ func editDistance(a, b string) int {
 	}
 	return row[len(b)]
 }
+
+// FirstFew joins the first three items, and says how many more there are.
+func FirstFew(items []string, separator string) string {
+	const listed = 3
+	list := strings.Join(items[:min(len(items), listed)], separator)
+	if more := len(items) - listed; more > 0 {
+		list += fmt.Sprintf("%sand %d more", separator, more)
+	}
+	return list
+}
