@@ -22,18 +22,22 @@ func TestLab_DefaultSearchFindsFigure8(t *testing.T) {
 // TestLab_VotesAreCheckedInAnyReply runs each form of the reply with and without a lost vote.
 func TestLab_VotesAreCheckedInAnyReply(t *testing.T) {
 	deeptest.Only(t, "it compiles other modules")
+	rejection := func(field string) []string {
+		return []string{
+			"VoteGranted bool", field + " bool",
+			"!reply.VoteGranted", "reply." + field,
+			"isCurrent, lastTerm :=", "reply." + field + " = true; isCurrent, lastTerm :=",
+			"reply.VoteGranted = args.CandidateId, true", "reply." + field + " = args.CandidateId, false",
+		}
+	}
 	for name, changes := range map[string][]string{
 		"third field": {
 			"VoteGranted bool", "Voter int; VoteGranted bool",
 			"isCurrent, lastTerm :=", "reply.Voter = rf.me; isCurrent, lastTerm :=",
 		},
 		"other name": {"VoteGranted", "OK"},
-		"rejection": {
-			"VoteGranted bool", "Rejected bool",
-			"!reply.VoteGranted", "reply.Rejected",
-			"isCurrent, lastTerm :=", "reply.Rejected = true; isCurrent, lastTerm :=",
-			"reply.VoteGranted = args.CandidateId, true", "reply.Rejected = args.CandidateId, false",
-		},
+		"rejected":   rejection("Rejected"),
+		"declined":   rejection("Declined"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := changedLab(t, changes)
