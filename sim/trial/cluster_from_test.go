@@ -9,6 +9,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -58,6 +59,11 @@ func TestFrom_BuiltInScenariosReplayOrAreRefused(t *testing.T) {
 			if err != nil {
 				if !strings.Contains(err.Error(), "Run") {
 					t.Errorf("the refusal has no remedy: %v", err)
+				}
+				isPlain := !s.Generates() && s.Cluster.Nemesis == nil && s.Cluster.ByHand.After == 0 &&
+					s.Cluster.Client.Route != client.Challenge && s.Expect.Result != "fail"
+				if isPlain {
+					t.Errorf("it is refused without a reason: %v", err)
 				}
 				return
 			}
