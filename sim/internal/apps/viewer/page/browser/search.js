@@ -1,6 +1,6 @@
 // Searching the timeline.
 
-// matcherOf returns a function that reports whether a text has all the words of a query, as whole words in any form.
+// matcherOf returns a function that reports whether a text has all the words of a query, which may have an added -s or -ed.
 function matcherOf(query) {
   const tests = query.split(/\s+/).filter(Boolean).map(word => {
     const pattern = wholeWord(word), [, server, number] = word.match(/^(n?)(\d+)$/i) || [];
