@@ -62,7 +62,7 @@ var storageFields = []toml.Field[Scenario]{
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.Reorder },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Reorder }),
 	toml.Key("rot", "0.0",
-		"the probability that a restarting server finds a flipped bit in its durable data",
+		"the probability that a server that restarts finds a flipped bit in its durable data",
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Damage.Rot }).
 		WithAliases("bit_rot", "corruption"),
 	toml.Key("lost_write", "0.0", "the probability that a write is silently lost", ratio,
