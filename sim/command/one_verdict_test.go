@@ -1,12 +1,8 @@
 package command
 
 import (
-	"os"
-	"os/exec"
 	"regexp"
 	"testing"
-
-	"raftkv/sim/trial"
 )
 
 // The scenarios of TestBatchesAgree have these parts in common.
@@ -86,7 +82,7 @@ workload = {stop = "500ms", think_time = "50ms", mix = {write = 1}}`, exitUndeci
 					t.Errorf("sim %s: got exit code %d, want %d\n%s%s", line, code, test.code, stdout, stderr)
 				}
 			}
-			if code, output := verdictOfTrial(t); code != test.code {
+			if code, output := verdictOfTrial(t, "run 6 batch.toml"); code != test.code {
 				t.Errorf("trial.Run: got the verdict of exit code %d, want %d\n%s", code, test.code, output)
 			}
 		})
@@ -95,33 +91,3 @@ workload = {stop = "500ms", think_time = "50ms", mix = {write = 1}}`, exitUndeci
 
 // firstFourLines matches what a sweep that was killed after three runs has written.
 var firstFourLines = regexp.MustCompile(`^(.*\n){4}`)
-
-// trialVariable is set in the process in which TestBatchInTrial runs.
-const trialVariable = "RAFTKV_TEST_BATCH"
-
-func TestBatchInTrial(t *testing.T) {
-	if os.Getenv(trialVariable) == "" {
-		t.Skip("only TestBatchesAgree runs it")
-	}
-	trial.Run(t, trial.Seeds(1, 6), "batch.toml")
-}
-
-// verdictOfTrial runs TestBatchInTrial, and returns the exit code that stands for its result.
-func verdictOfTrial(t *testing.T) (code int, output string) {
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	child := exec.Command(program, "-test.run=^TestBatchInTrial$", "-test.v")
-	child.Env = append(child.Environ(), trialVariable+"=1")
-	text, _ := child.CombinedOutput()
-	switch output = string(text); {
-	case mentions(output, "--- PASS: TestBatchInTrial "):
-		return exitPass, output
-	case mentions(output, "UNMET: batch"):
-		return exitViolation, output
-	case mentions(output, "--- FAIL: TestBatchInTrial/", " inconclusive "):
-		return exitUndecided, output
-	}
-	return exitInvalid, output
-}
