@@ -34,11 +34,12 @@ func TestTimeline_AgreesWithRecords(t *testing.T) {
 				}
 			}
 			rapid.Check(t, func(t *rapid.T) { check(t, rapid.Uint64Range(1, 1e9).Draw(t, "seed")) })
-			for _, seed := range []uint64{1, 10, 18, 62, 88, 106, 107, 147, 188, 201, 754554} {
+			for _, seed := range []uint64{1, 10, 18, 48, 62, 88, 106, 107, 147, 188, 201, 754554} {
 				check(t, seed)
 			}
 			for _, c := range claims {
-				if checked[c.name] == 0 {
+				isPossible := protocol == "raft" || c.name != afterJoint
+				if checked[c.name] == 0 && isPossible {
 					t.Errorf("no line matches the pattern for %s: has its wording changed?", c.name)
 				}
 			}
@@ -68,6 +69,9 @@ func patterns(all ...string) (compiled []*regexp.Regexp) {
 	return compiled
 }
 
+// afterJoint names a claim that Multi-Paxos never makes, because it has no joint configurations.
+const afterJoint = "majorities after a joint configuration"
+
 var claims = []claim{
 	{"receivers", patterns(
 		`sends `+entriesPattern+` to `+serversPattern,
@@ -82,6 +86,10 @@ var claims = []claim{
 		`^sees `+entriesPattern+` (?:on|accepted by) a majority(?: of \d+)? \(`+serversPattern+`\)`,
 		`^sees `+entriesPattern+` (?:on|accepted by) `+serversPattern+`:`,
 	), (*history).checkMajority},
+	{afterJoint, patterns(
+		`and in the new configuration also `+entriesPattern+` on a majority(?: of \d+)? \(`+serversPattern+`\)`,
+		`and in the new configuration also `+entriesPattern+` on `+serversPattern,
+	), (*history).checkNewMajority},
 	{"outcomes", patterns(`: unknown, after .*(?:take effect|took effect|was executed|no effect|never arrived)`),
 		(*history).checkOutcome},
 }
@@ -223,6 +231,30 @@ func (h *history) checkMajority(s sentence) string {
 			if !h.hasStored(id, s.server, s.Event, index) {
 				return fmt.Sprintf("%v has not stored index %d", id, index)
 			}
+		}
+	}
+	return ""
+}
+
+// checkNewMajority checks the entries that a leader commits after it has left a joint configuration
+// in the same event.
+func (h *history) checkNewMajority(s sentence) string {
+	joint, config := h.configuration(s.server, s.Event, s.first-1), h.configuration(s.server, s.Event, maxIndex)
+	switch {
+	case !joint.IsJoint() || config.IsJoint() || h.configuration(s.server, s.Event-1, maxIndex) != joint:
+		return fmt.Sprintf("it does not leave a joint configuration: it goes from %v to %v", joint, config)
+	case s.servers&^config.Voters != 0 || !isMajority(s.servers, config):
+		return fmt.Sprintf("these are not the voters of a majority of %v", config)
+	case isMajority(s.servers, joint):
+		return fmt.Sprintf("that is already a majority of %v", joint)
+	}
+	commit := h.latest(record.Committed, s.Event, func(r *record.Record) bool { return r.Server == s.server })
+	if commit.Event != s.Event || commit.Index != s.last {
+		return fmt.Sprintf("it commits through index %d, in event %d", commit.Index, commit.Event)
+	}
+	for _, id := range each(s.servers) {
+		if !h.hasStored(id, s.server, s.Event, s.last) {
+			return fmt.Sprintf("%v has not stored index %d", id, s.last)
 		}
 	}
 	return ""
