@@ -171,7 +171,7 @@ func TestEveryMarkOccursInSomeRun(t *testing.T) {
 		}
 	}
 	clients := parse(t, "hostile-clients", hostileClients)
-	for seed := range deeptest.Of[uint64](10, 40) {
+	for seed := range deeptest.Of[uint64](20, 40) {
 		r := l.Run(clients, seed, nil)
 		all.Add(&r.Marks)
 	}

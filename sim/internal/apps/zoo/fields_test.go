@@ -56,11 +56,15 @@ var fieldEdits = []struct {
 	verdicts []fieldVerdict
 }{
 	{"correct", []Change{
-		// The commit index travels in a map that the leader reuses and the follower clears.
+		// The commit index travels in a map that the leader reuses and the follower clears. A step
+		// that sends two different indexes needs a second map.
 		nodeField("commits map[ServerID]Index"),
 		whenStarting("n.commits = map[ServerID]Index{}"),
-		insertAfter("raft/replication.go", "m.LeaderCommit = n.commitIndex",
-			"n.commits[0] = n.commitIndex; m.Commits = n.commits"),
+		insertAfter("raft/replication.go", "m.LeaderCommit = n.commitIndex", `
+			for _, earlier := range out.Messages {
+				if earlier.Commits != nil && n.commits[0] != n.commitIndex { n.commits = map[ServerID]Index{} }
+			}
+			n.commits[0] = n.commitIndex; m.Commits = n.commits`),
 		{"raft/append.go", "n.commitThrough(min(m.LeaderCommit, verified), out)", `
 			if len(m.Commits) == 0 { panic("no commit index") }
 			n.commitThrough(min(m.Commits[0], verified), out); clear(m.Commits)`},

@@ -146,7 +146,7 @@ func (p Program) suggestions(output string) (commands [][]string) {
 // TestSuggestedCommands runs each command that a failure, a sweep, shrink, and cause suggest. In these runs, the
 // bugs violate only an invariant, so shrink suggests a run with their consequences.
 func TestSuggestedCommands(t *testing.T) {
-	for bug, seed := range map[string]string{"read-before-own-commit": "2", "term-lost-at-restart": "1"} {
+	for bug, seed := range map[string]string{"read-before-own-commit": "29", "term-lost-at-restart": "3"} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
 			p := builtBug(t, bug)
