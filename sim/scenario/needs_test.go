@@ -37,6 +37,10 @@ func TestNeeds_ErrorUntilMet(t *testing.T) {
 		{"storage.group_commit = true", []string{
 			"storage.fsync_blocks=true", "server=[{name='n1',fsync_blocks=true}]", "storage.group_commit=false"}},
 		{"storage.group_commit = true\nfault = [{at = '0s', do = 'slow_cpu', node = 'n1', by = '1ms'}]", nil},
+		{"storage.rot = 0.5", []string{
+			"fault=[{at='1s',do='crash',node='n2',for='1s'}]", "nemesis.every=1s", "storage.io_error=0.01",
+			"storage.capacity=1MB", "storage.rot=0"}},
+		{"storage.rot = 0.5\nfault = [{at = '1s', do = 'isolate', node = 'n1', for = '1s'}]", nil},
 		{"store.sessions_max = 1", []string{"workload.retry=50ms"}},
 		{"store.sessions_max = 1\nworkload = {retry = '50ms', sessions = false}", []string{"workload.sessions=true"}},
 		{"groups = {count = 100, writes = 1000, value_size = '64KB'}\n" +
