@@ -3,7 +3,9 @@ package scenario
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/encoding/latencyfile"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
@@ -237,6 +239,15 @@ func nanoseconds(durations []vtime.Duration) []int64 {
 		values[i] = int64(d)
 	}
 	return values
+}
+
+// unknownKeyHint returns a hint for an unknown key that is not a misspelling, or "".
+func unknownKeyHint(key string, members []toml.Member) string {
+	m, isCost := cost.Lookup(strings.TrimPrefix(key, "max_"))
+	if isCost && toml.MemberNamed(members, "max_cost") != nil {
+		return fmt.Sprintf(` (did you mean "max_cost.%s"?)`, m.Name)
+	}
+	return otherShape(key, members)
 }
 
 // otherShape returns a hint for an unknown key in a distribution. The hint suggests the first

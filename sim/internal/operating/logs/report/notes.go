@@ -126,5 +126,8 @@ func offset(d, uncertainty time.Duration) string {
 	} else if d%time.Hour == 0 {
 		s = strings.TrimSuffix(d.Abs().String(), "0m0s")
 	}
-	return s + map[bool]string{true: " behind", false: " ahead"}[d < 0]
+	if d < 0 {
+		return s + " behind"
+	}
+	return s + " ahead"
 }

@@ -9,26 +9,26 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// An Untested says why a run without a violation shows nothing about what its scenario asks. The
-// zero value means that it does.
-type Untested struct {
+// An Inconclusive says why a run without a violation shows nothing about what its scenario asks.
+// The zero value means that it does.
+type Inconclusive struct {
 	Reason       string // a code; file format
 	Text, Remedy string
 }
 
-// Untested returns the reason, if any, why the run of s is inconclusive.
-func (r *Run) Untested(s *scenario.Scenario) Untested {
+// WhyInconclusive returns the reason, if any, why the run of s is inconclusive.
+func (r *Run) WhyInconclusive(s *scenario.Scenario) Inconclusive {
 	if r.Violation != nil {
-		return Untested{}
+		return Inconclusive{}
 	}
 	if r.hasUnmodeledStall(&s.Cluster) {
-		return Untested{
+		return Inconclusive{
 			"unmodeled_stall",
 			"the leader's disk was slow or stalled, and the real system's reaction is not modeled",
 			"if it waits for its disk, set storage.fsync_blocks",
 		}
 	}
-	return Untested{}
+	return Inconclusive{}
 }
 
 // hasUnmodeledStall reports whether a fault has slowed the disk of a leader, although c does not
