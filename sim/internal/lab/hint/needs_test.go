@@ -26,7 +26,7 @@ func TestDurationNeed_OnlyIfALongerRunWouldBeginTheFault(t *testing.T) {
 	} {
 		c := remarkCase{text: "num_nodes = 3\nduration = '3s'\nfault = [" + test.faults + "]"}
 		r := new(lab.Lab).Run(c.read(t), 1, nil)
-		if got := lab.Unexercised(&r); slices.Contains(got, hint.DurationNeed) != test.want || r.Status != lab.Pass {
+		if got := lab.MissedNeeds(&r); slices.Contains(got, hint.DurationNeed) != test.want || r.Status != lab.Pass {
 			t.Errorf("%s: got %v without %q, want a pass, and too short = %v", test.name, r.Status, got, test.want)
 		}
 	}
