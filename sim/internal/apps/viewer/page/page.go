@@ -35,11 +35,19 @@ type Page struct {
 
 // New returns a page for a run whose result is already known. The caller must then pass the run's
 // records to [Page.Observe]. For a long run, the page includes only the events around the given
-// event. If event is 0, it defaults to the first violation, the first fault, or the start of the
-// run, in that order of preference.
+// event. If event is 0, it defaults to the first violation, the longest outage of a run with an
+// unmet expectation, the first fault, or the start of the run, in that order of preference.
 func New(s *scenario.Scenario, result *lab.Result, event uint64) *Page {
+	hasOutage := result.Struck.First != 0 && lab.Unavailability(result) != ""
+	if event == 0 && result.Status == lab.Unmet && hasOutage {
+		start := lab.AfterInstant(result.UnavailableFrom)
+		event = new(lab.Lab).RunUntil(s, result.Seed, start, nil).World.Event
+	}
 	p := &Page{scenario: s, result: result, initialEvent: event}
-	p.Source = view.Source{First: "go to the directory of this page", Arguments: "scenario.toml"}
+	// A saved run's directory must have no other files.
+	p.Source = view.Source{
+		First: "go to the directory of this page", Arguments: ".", OutputDir: "../",
+	}
 	p.chart.Protocol = s.Cluster.Server.Protocol
 	p.chart.SetPools(lab.ClientPools(s.ForSeed(result.Seed)))
 	p.view = view.New(s, result, event, p.trace.begin(), p.timeline.begin())

@@ -5,11 +5,15 @@ const bugComment = "# To run this scenario with the bug injected: sim play ";
 const bugLine = new RegExp(`^${bugComment}.* -bug (\\S+)\\r?\\n`, "m");
 
 // saveScenario downloads the scenario in the editor, with its seed and its bug.
-function saveScenario({ state: { name, text, seed, bug }, patcher }) {
-  const comment = bug && `${bugComment}${word(name + ".toml")} -bug ${bug}\n`;
+function saveScenario(page) {
+  const { name, seed, bug } = page.state, operands = `${word(name + ".toml")} -bug ${bug}`;
+  const comment = bug && `${bugComment}${operands}\n`;
+  // Without the bug, sim would take the absence of a recorded failure for a change of the code.
+  const text = bug ? page.state.text.replace(/^recorded_\w+ = .*\n/gm, "") : page.state.text;
+  if (bug) page.say(`The file fails from this bug only if the bug is injected. Run: sim play ${operands}`, "saved");
   const isHash = /^([\da-f]{40}|[\da-f]{64})$/i.test(seed); // see ParseSeed
   const isSeed = isHash || /^(\d+|0x[\da-fA-F]+)$/.test(seed) && BigInt(seed) < 2n ** 64n;
-  patcher.apply({ text }, isSeed ? assignment("", "seed", quoted(seed)) : "",
+  page.patcher.apply({ text }, isSeed ? assignment("", "seed", quoted(seed)) : "",
     seeded => save(name + ".toml", "text/plain", comment + (seeded || text).replace(bugLine, "")));
 }
 

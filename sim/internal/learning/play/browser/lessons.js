@@ -89,7 +89,7 @@ const elected = (run, server, term) => run.elections.find(r => r.kind === "becam
   (!server || r.server === server) && (!term || r.term === term));
 const leads = (server, term) => ({ run }) => elected(run, server, term);
 const seen = mark => ({ result }) => result.marks[mark] > 0;
-const fails = (...checks) => ({ result }) => result.violations.find(v => checks.includes(v.check));
+const fails = check => ({ result }) => result.violations.find(v => v.check === check);
 const happened = (kind, server) => ({ run }) =>
   run.records.find(r => r.kind === kind && (!server || r.server === server));
 const lastLeader = run => run.elections.findLast(r => r.kind === "became_leader")?.server;
@@ -103,23 +103,45 @@ function crashedLeader({ run }) {
   return first && run.records.find(r => r.kind === "crashed" && r.server === first.server && r.event > first.event);
 }
 
-// entry2Stays checks the Figure 8 task. If all servers keep entry 2 of term 1, it returns the record of n3 appending
-// it.
+// stateBefore returns the servers as they were just before a record.
+function stateBefore({ servers, records }, record) {
+  servers.goTo(records.indexOf(record));
+  return servers;
+}
+
+// entry2Stays reports whether entry 2 of term 1 is committed too early, and no server ever deletes it.
 function entry2Stays(answer) {
-  const { run } = answer, got = r => r.kind === "appended" && r.server === "n3" && r.index === 2 && r.entry_term === 1;
+  const { run } = answer, deletesIt = r => r.kind === "truncated" && (r.index || 0) < 2 &&
+    stateBefore(run, r).all.get(r.server).entry(2)?.entry_term === 1;
+  return fails("commit_own_term")(answer) && !run.records.some(deletesIt);
+}
+
+// healthyStepDown finds a leader that steps down for a later term. It must be running and connected to a majority,
+// both then and when the election of that term began.
+function healthyStepDown({ run }) {
+  function isHealthy(name, record) {
+    const servers = stateBefore(run, record), leader = servers.all.get(name);
+    const isReached = s => s.life === "running" && !s.blocked.includes(name) && !leader.blocked.includes(s.name);
+    return leader.look === "leader" && 2 * [...servers].filter(isReached).length > run.names.length;
+  }
+  return run.records.find(r => r.kind === "became_follower" &&
+    [r, run.elections.find(e => e.term === r.term)].every(at => at && isHealthy(r.server, at)));
+}
+
+// lostWrite finds the response to a write whose entry no server has at the end, or that a commit has replaced.
+function lostWrite({ run }) {
   run.servers.goTo(run.records.length);
-  const all = [...run.servers].every(s => s.commit > 1 && s.entry(2)?.entry_term === 1);
-  return all && fails("commit_own_term")(answer) && run.records.findLast(got);
+  const servers = [...run.servers];
+  return run.requests.all.find(({ record: { action, digest }, outcome, last }) => {
+    if (outcome !== "ok" || action === "get" || action === "open session") return false;
+    const isIt = entry => entry?.entry_term === last.entry_term && (!entry.digest || entry.digest === digest);
+    const hasIt = s => s.base >= last.index || isIt(s.entry(last.index));
+    return !servers.some(hasIt) || servers.some(s => s.commit >= last.index && !hasIt(s));
+  })?.last;
 }
 
 const isVoteOfN3 = r => r.kind === "sent" && r.message === "RequestVoteResponse" && r.success && r.server === "n3" &&
   r.peer === "n1";
-
-// isSameBut reports whether text and first differ at most in the value of key.
-function isSameBut(key, text, first) {
-  const rest = text => text.split("\n").map(line => line.trim()).filter(line => line && !line.startsWith(key + " ="));
-  return rest(text).join("\n") === rest(first).join("\n");
-}
 
 // allowsForDrift reports whether leases allow for the drift of the clocks in lesson 6.
 const allowsForDrift = ({ values }) => parseFloat(valueIn(values, "clock", "rho")) >= 0.5;
@@ -197,9 +219,9 @@ const lessons = [
     hint: `n2 votes for n3 because n3's log is more up-to-date. At the first violation, press › until n1 is down, and
       restart n1: it becomes leader again and replicates an entry of its new term to n2.`,
     done: entry2Stays,
-    learned: `Once n2's last entry has a higher term than n3's, n3 cannot win an election. This is why a leader commits
-      only entries of its current term by counting replicas; earlier entries are committed with them (§5.4.2). The bug
-      still violates that rule, but this time entry 2 survived.`,
+    learned: `Entry 2 survived this time, although the bug committed it too early. It is safe only once a majority
+      also has an entry of the leader's term, because then no server without it can win an election. This is why a
+      leader commits only entries of its current term by counting replicas (§5.4.2).`,
     missed: [
       [answer => !fails("commit_own_term")(answer), "n1 no longer commits entry 2 too early. Undo your change."],
       [({ run }) => elected(run, "n3", 4) || lastLeader(run) === "n3", `n3 becomes leader again. Which server could
@@ -212,16 +234,15 @@ const lessons = [
     task: "Make leases safe with these clocks.",
     hint: `“Allowed drift” (rho in the scenario) is the clock drift that leases allow for. A larger value shortens the
       lease. Raise it until it covers the drift of these clocks.`,
-    done: (answer, text, first) => !answer.heading.violation && allowsForDrift(answer) && isSameBut("rho", text, first),
-    learned: `n1 now allows for this much drift, so its lease expires in time. Without a lease, a leader
-      must confirm its leadership with a majority before it serves a read, which it cannot do while it is isolated.`,
+    done: answer => !answer.heading.violation && hasLeases(answer.values) && allowsForDrift(answer),
+    learned: `n1 now allows for a drift of 50%, so with these clocks its lease expires in time. Without a
+      lease, a leader must confirm its leadership with a majority before it serves a read, which it cannot do while it
+      is isolated.`,
     missed: [
       [({ heading }) => heading.violation, "a check still fails. A lease must expire before another leader is elected."],
       [({ values }) => !hasLeases(values), "you turned off lease reads. Keep them on, and make them safe."],
       [answer => !allowsForDrift(answer), `no check fails in this run, but the allowed drift is still below the 50% of
         this lesson's clocks.`],
-      [(_, text, first) => !isSameBut("rho", text, first), `you changed more than the allowed drift. Undo that: the
-        faults, clock drift, network, and clients must stay as they were.`],
     ] },
   { title: "Two leaders", ...calm, controls: ["zoom"], task: "Make two servers leaders at the same time.",
     hint: "An isolated leader does not learn that a new leader was elected.", done: seen("two_leaders"),
@@ -236,12 +257,12 @@ const lessons = [
     task: "Force a healthy leader to step down.",
     hint: `Force an election timeout on a follower. If nothing changes, set pre_vote and check_quorum to false in the
       [raft] section.`,
-    done: ({ result }) => result.marks.leader_deposed > 0 && !result.marks.crashed && !result.marks.paused,
+    done: healthyStepDown,
     learned: `In basic Raft, a leader steps down whenever it sees a higher term. PreVote and CheckQuorum protect a
       healthy leader from such disruption.` },
   { title: "Lost write", ...calm, controls: ["editor", "violation", "zoom"], task: "Lose an acknowledged write.",
     hint: `Raft prevents this unless a disk reports a successful fsync without persisting the data. Set lie_sync = 1 in
       the [storage] section, and then crash and restart all servers.`,
-    done: fails("acknowledged", "linearizability"),
+    done: lostWrite,
     learned: "Raft acknowledges a write once a majority has it on disk, so its guarantees depend on fsync." },
 ];

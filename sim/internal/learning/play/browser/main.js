@@ -80,6 +80,7 @@ class Play extends Page {
   // go undoes (-1) or redoes (1) an edit.
   go(by) {
     this.state = this.past.step(by);
+    this.settings.moved = undefined; // its knob must follow, although it has the focus
     return this.again();
   }
 

@@ -29,6 +29,7 @@ class Settings {
       const { min, max, step = 1, control = "settings" } = setting, told = element("span", { "aria-hidden": true });
       const slider = element("input", { type: "range", min, max, step });
       slider.addEventListener("input", () => {
+        this.moved = slider;
         slider.ariaValueText = told.textContent = setting.tell(slider.valueAsNumber);
         changed(setting.section, setting.key, setting.write(slider.valueAsNumber));
       });
@@ -65,7 +66,8 @@ class Settings {
       slider.ariaValueText = told.textContent = Number.isFinite(value) ? setting.tell(value, text) : "custom";
       slider.parentElement.hidden = setting.applies?.(values) === false;
       slider.classList.toggle("unset", !Number.isFinite(value));
-      if (document.activeElement !== slider) slider.value = Number.isFinite(value) ? value : setting.min;
+      if (slider === this.moved && slider === document.activeElement) continue; // the user is moving it
+      slider.value = Number.isFinite(value) ? value : setting.min;
     }
   }
 }

@@ -80,10 +80,9 @@ class Lessons {
   look(answer) {
     const number = $("lesson").value, lesson = lessons[number - 1];
     if (!lesson) return;
-    const { text } = this.page.state, first = this.state(number).text;
-    const done = lesson.done(answer, text, first), isTry = text.trim() !== first.trim();
+    const done = lesson.done(answer), isTry = this.page.state.text.trim() !== this.state(number).text.trim();
     $("done").textContent = done ? "✓ Solved" : "";
-    $("outcome").replaceChildren(...done ? learned(lesson, done, answer) : isTry ? missed(lesson, answer, text, first) : []);
+    $("outcome").replaceChildren(...done ? learned(lesson, done, answer) : isTry ? missed(lesson, answer) : []);
     $("next").hidden = !done || lesson === lessons.at(-1);
   }
 }
@@ -95,9 +94,9 @@ function learned({ learned }, { event }, answer) {
 }
 
 // missed returns the feedback for a failed attempt. If no explanation applies, it repeats the task and the hint.
-function missed({ missed, task, hint }, ...attempt) {
+function missed({ missed, task, hint }, answer) {
   for (const [i, [isSo, words]] of (missed ? [...missed, [() => true, `${task} ${hint}`]] : []).entries()) {
-    const found = isSo(...attempt);
+    const found = isSo(answer);
     if (!found) continue;
     const link = found.event ? [" ", linkTo(found.event, "Go to the event")] : [];
     return [element("b", { "data-reason": i + 1 }, "Not yet: "), words, ...link];

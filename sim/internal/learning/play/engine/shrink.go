@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/scenario"
 )
 
 // shrinkEvents is the event budget for all runs of a search, and progressInterval is the number of
@@ -29,9 +30,9 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 	if first.Violation == nil {
 		return ""
 	}
-	original := sizeOf(text, first.Violation.Event)
+	original := sizeOf(s.Scenario, text, first.Violation.Event)
 	isSmaller := func(c *shrink.Case) bool {
-		return sizeOf(format(c), c.Violation.Event).isSmallerThan(original)
+		return sizeOf(c.Scenario, format(c), c.Violation.Event).isSmallerThan(original)
 	}
 	runs := 0
 	found, fails := shrink.Shrink(s.Scenario, number, shrink.Options{
@@ -58,16 +59,19 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 	return ""
 }
 
-// A size measures a failing scenario by its lines and by the events up to its violation.
-type size struct{ lines, events uint64 }
+// A size measures a failing scenario by its lines, by the events up to its violation, and by its
+// parts, which are servers, clients, faults, and message rules.
+type size struct{ lines, events, parts uint64 }
 
-func sizeOf(text string, events uint64) size {
-	return size{uint64(strings.Count(strings.TrimSpace(text), "\n")) + 1, events}
+func sizeOf(s *scenario.Scenario, text string, events uint64) size {
+	c := &s.Cluster
+	parts := int(c.Servers) + int(c.Clients) + len(c.Faults) + len(c.Network.Exceptions)
+	return size{uint64(strings.Count(strings.TrimSpace(text), "\n")) + 1, events, uint64(parts)}
 }
 
-// isSmallerThan reports whether s has fewer lines than other and fails no later. It also reports
-// true if s halves either measure, as when a few explicit faults replace a long random run.
+// isSmallerThan reports whether s has fewer parts than other, or fewer lines and fails no later. It
+// also reports true if s halves its lines or events, as when a few faults replace a random run.
 func (s size) isSmallerThan(other size) bool {
 	halves := 2*s.lines <= other.lines || 2*s.events <= other.events
-	return halves || s.lines < other.lines && s.events <= other.events
+	return s.parts < other.parts || halves || s.lines < other.lines && s.events <= other.events
 }
