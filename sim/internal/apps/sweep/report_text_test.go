@@ -76,7 +76,7 @@ func lineWithStatus(seed uint64, status lab.Status) Line {
 
 // TestEstimates checks three properties of the estimated failure rate. It excludes inconclusive
 // runs. It is marked as biased if the sweep stopped at a failure. It has no upper bound if no check
-// was exercised.
+// was exercised. The text omits the bound if the sweep is inconclusive.
 func TestEstimates(t *testing.T) {
 	var all []string
 	for _, c := range check.Checks() {
@@ -84,9 +84,14 @@ func TestEstimates(t *testing.T) {
 	}
 	allOff := calm + "[checks]\n" + strings.Join(all, " = false\n") + " = false\n"
 	bad := failing(3, 9, "finished", "finished")
-	idle := lineWithStatus(1, lab.Pass)
-	idle.Idle = all
 	pass := func(seed uint64) Line { return lineWithStatus(seed, lab.Pass) }
+	allPass := func(idle []string) (lines []Line) {
+		for seed := range uint64(10) {
+			lines = append(lines, pass(seed+1))
+			lines[seed].Idle = idle
+		}
+		return lines
+	}
 	for _, test := range []struct {
 		name      string
 		rate      *jsonRate
@@ -99,9 +104,11 @@ func TestEstimates(t *testing.T) {
 			reportOf(t, 1, calm, failing(10, 9, "finished", "finished"))},
 		{"one is undecided", &jsonRate{"50", "9.4", "91", false}, "",
 			reportOf(t, 0, calm, pass(1), lineWithStatus(2, lab.Undecided), bad)},
-		{"none fails", nil, "777000", reportOf(t, 0, calm, pass(1), lineWithStatus(2, lab.Undecided), pass(3))},
-		{"all checks are off", nil, "", reportOf(t, 0, allOff, pass(1))},
-		{"all checks are idle", nil, "", reportOf(t, 0, calm, idle)},
+		{"none fails", nil, "259000", reportOf(t, 0, calm, allPass(nil)...)},
+		{"none fails, and one is undecided", nil, "777000",
+			reportOf(t, 0, calm, pass(1), lineWithStatus(2, lab.Undecided), pass(3))},
+		{"all checks are off", nil, "", reportOf(t, 0, allOff, allPass(nil)...)},
+		{"all checks are idle", nil, "", reportOf(t, 0, calm, allPass(all)...)},
 	} {
 		r := test.report
 		if got := firstScenario(r); !reflect.DeepEqual(got.Failing, test.rate) || got.FewerThan != test.fewerThan {

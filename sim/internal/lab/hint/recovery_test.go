@@ -42,9 +42,10 @@ func TestNoFailoverHint_DoesNotDenyADeafLeader(t *testing.T) {
 
 func TestUnreadDamageHint_AdvisesThreeServersOnlyToFewer(t *testing.T) {
 	const rot = "storage.rot = 0.01\n"
+	const crash = `{at = "1s", do = "crash", node = "n2", for = "100ms"}`
 	const shrinks = `num_nodes = 4
-fault = [{at = "50ms", do = "remove_node", nodes = ["n3", "n4"]}]`
-	for text, want := range map[string]bool{"num_nodes = 2": true, shrinks: false} {
+fault = [{at = "50ms", do = "remove_node", nodes = ["n3", "n4"]}, ` + crash + "]"
+	for text, want := range map[string]bool{"num_nodes = 2\nfault = [" + crash + "]": true, shrinks: false} {
 		var l lab.Lab
 		s := parse(t, "rot", rot+text)
 		r := l.Run(s, 1, nil)

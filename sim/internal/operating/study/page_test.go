@@ -106,9 +106,9 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestReasonInTheRow checks that the row of a rejected setting contains the reason, in both the
-// text and the HTML report.
-func TestReasonInTheRow(t *testing.T) {
+// TestReasonFollowsTheTable checks that the text and the HTML report give the reason for a rejected
+// setting once, with its name.
+func TestReasonFollowsTheTable(t *testing.T) {
 	page, r := pageOf(t, func(s *Study) {
 		try := s.runCell
 		s.runCell = func(w *timelimit.Lab, cell int, seed uint64) run {
@@ -120,7 +120,7 @@ func TestReasonInTheRow(t *testing.T) {
 		}
 	})
 	for i, row := range regexp.MustCompile(`<tr.*</tr>`).FindAllString(page, 4)[1:] {
-		if strings.Contains(row, "REASON") != (i == 0) {
+		if strings.Contains(row, "rejected") != (i == 0) {
 			t.Errorf("row %d of the HTML report is %s", i, row)
 		}
 	}
@@ -128,8 +128,11 @@ func TestReasonInTheRow(t *testing.T) {
 	if err := r.WriteText(&b, TextOptions{Advice: func(*Cell, uint64, uint64) string { return "" }}); err != nil {
 		t.Fatal(err)
 	}
-	if !regexp.MustCompile(`(?m)^a .*\n .*REASON\nb `).MatchString(b.String()) {
-		t.Errorf("the reason is not in the first row:\n%s", &b)
+	below := regexp.MustCompile(`(?s)(</table>|\nc ).*cell a: [^\n]*REASON`)
+	for _, report := range []string{page, b.String()} {
+		if strings.Count(report, "REASON") != 1 || !below.MatchString(report) {
+			t.Errorf("want the reason once, below the table:\n%s", report)
+		}
 	}
 	golden.Printf(t, "%s", r.Summary())
 }
