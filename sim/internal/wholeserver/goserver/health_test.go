@@ -67,7 +67,7 @@ func TestAPassHidesNothing(t *testing.T) {
 		{"a handler for another signal", "-bug other-handler", "", small(restart), "", "no handler"},
 		{"a handler that raises SIGTERM again", "-reraise", "", small(restart), "", ""},
 		{"SIGTERM during a start", "-bug no-handler", "",
-			small(`{do = "crash", at = "2s", node = "n1", for = "800ms"}`, restart), "", ""},
+			small(`{do = "crash", at = "2s", node = "n1", for = "800ms"}`, restart), "", "short load"},
 		{"a damaged server", "-bug panic-at-restart", allDiskFaults, three(rot), "", "exits, not read, waived"},
 		{"damage that is over", "-bug panic-at-restart", allDiskFaults + "restart_panics = true",
 			three(full, crash), "liveness", "exits, waived"},
