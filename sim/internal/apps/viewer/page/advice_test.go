@@ -22,7 +22,8 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", dir, "raftkv/sim").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	const long = "num_nodes = 3\nduration = \"1h\"\nworkload.requests_per_client = 8000\n"
+	const long = "num_nodes = 3\nduration = \"1h\"\nworkload.requests_per_client = 8000\n" +
+		"nemesis.every = \"5s..10s\"\n"
 	if err := os.WriteFile(filepath.Join(dir, "long run.toml"), []byte(long), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -43,6 +44,7 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 	}
 	advice := regexp.MustCompile(`Showing events (\d+ to \d+) .*run: (sim [^<]*)`)
 	hash := regexp.MustCompile(`trace hash +[0-9a-f]{16}`)
+	caveats := regexp.MustCompile(`<p id="exempt">[^<]*`)
 	for page, command := range map[string]string{
 		"saved/index.html": `sim run 'long run.toml' -seed 7 -q -out saved`,
 		"first.html":       `sim export html 'long run.toml@7' -set 'workload.keys=["a", "b"]' -o first.html`,
@@ -52,10 +54,14 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 		if m == nil {
 			t.Fatalf("%s: the page has no advice", command)
 		}
-		next := write(filepath.Dir(page), m[2], "part.html")
+		next := write(filepath.Dir(page), m[2], m[2][strings.LastIndex(m[2], " ")+1:])
 		if want := hash.FindString(first); want == "" || hash.FindString(next) != want ||
 			strings.Contains(next, "Showing events "+m[1]+" ") {
 			t.Errorf("%s: want another part of the run with %q", m[2], want)
 		}
+		if got, want := caveats.FindString(next), caveats.FindString(first); got != want {
+			t.Errorf("%s: the part has the caveats %q, want %q", m[2], got, want)
+		}
+		write(".", command, page) // the part must not keep -out from overwriting the run
 	}
 }
