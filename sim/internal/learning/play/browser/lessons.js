@@ -88,10 +88,11 @@ think_time = "100ms..300ms"
 const elected = (run, server, term) => run.elections.find(r => r.kind === "became_leader" &&
   (!server || r.server === server) && (!term || r.term === term));
 const leads = (server, term) => ({ run }) => elected(run, server, term);
-const seen = mark => ({ result }) => result.marks[mark] > 0;
 const fails = check => ({ result }) => result.violations.find(v => v.check === check);
 const happened = (kind, server) => ({ run }) =>
   run.records.find(r => r.kind === kind && (!server || r.server === server));
+const splitVote = ({ run }) => run.elections.find((r, i, all) => !elected(run, "", r.term) &&
+  all.findIndex(e => e.term === r.term) < i && all.some(e => e.term > r.term));
 const lastLeader = run => run.elections.findLast(r => r.kind === "became_leader")?.server;
 
 // successor finds the first election won by a server other than the first leader.
@@ -110,11 +111,10 @@ function stateBefore({ servers, records }, record) {
 }
 
 // entry2Stays reports whether entry 2 of term 1 is committed too early, and no server ever deletes it.
-function entry2Stays(answer) {
-  const { run } = answer, deletesIt = r => r.kind === "truncated" && (r.index || 0) < 2 &&
-    stateBefore(run, r).all.get(r.server).entry(2)?.entry_term === 1;
-  return fails("commit_own_term")(answer) && !run.records.some(deletesIt);
-}
+const entry2Stays = ({ run }) => commitsEntry2Early(run) &&
+  !run.records.some(r => r.kind === "truncated" && (r.index || 0) < 2 && hasEntry2(run, r));
+const commitsEntry2Early = run => run.commits.some(r => r.index === 2 && r.term > 1 && hasEntry2(run, r));
+const hasEntry2 = (run, r) => stateBefore(run, r).all.get(r.server).entry(2)?.entry_term === 1;
 
 // healthyStepDown finds a leader that steps down for a later term. It must be running and connected to a majority,
 // both then and when the election of that term began.
@@ -223,7 +223,7 @@ const lessons = [
       also has an entry of the leader's term, because then no server without it can win an election. This is why a
       leader commits only entries of its current term by counting replicas (§5.4.2).`,
     missed: [
-      [answer => !fails("commit_own_term")(answer), "n1 no longer commits entry 2 too early. Undo your change."],
+      [({ run }) => !commitsEntry2Early(run), "n1 no longer commits entry 2 too early. Undo your change."],
       [({ run }) => elected(run, "n3", 4) || lastLeader(run) === "n3", `n3 becomes leader again. Which server could
         give n2 an entry from a later term, so that n2 refuses to vote for n3?`],
     ] },
@@ -245,13 +245,13 @@ const lessons = [
         this lesson's clocks.`],
     ] },
   { title: "Two leaders", ...calm, controls: ["zoom"], task: "Make two servers leaders at the same time.",
-    hint: "An isolated leader does not learn that a new leader was elected.", done: seen("two_leaders"),
+    hint: "An isolated leader does not learn that a new leader was elected.", done: a => a.result.marks.two_leaders,
     learned: "Raft allows two leaders in different terms. The old one cannot commit new entries without a majority." },
   { title: "Cause a split vote", ...calm, controls: ["zoom"],
     text: calm.text.replace("[raft]", "[raft]\npre_vote = false"),
     task: "Make an election end in a split vote.",
     hint: "Crash the leader. Then force an election timeout on three servers without moving the cursor.",
-    done: seen("split_vote"),
+    done: splitVote,
     learned: "If no candidate wins a majority, the cluster needs another election in a higher term." },
   { title: "Disruptive server", ...calm, controls: ["editor", "zoom"],
     task: "Force a healthy leader to step down.",
