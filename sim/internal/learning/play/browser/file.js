@@ -6,15 +6,15 @@ const bugLine = new RegExp(`^${bugComment}.* -bug (\\S+)\\r?\\n`, "m");
 
 // saveScenario downloads the scenario in the editor, with its seed and its bug.
 function saveScenario(page) {
-  const { name, seed, bug } = page.state, operands = `${word(name + ".toml")} -bug ${bug}`;
-  const comment = bug && `${bugComment}${operands}\n`;
+  const { name, seed, bug } = page.state, file = name + ".toml", operands = `${word(file)} -bug ${bug}`;
   // Without the bug, sim would take the absence of a recorded failure for a change of the code.
   const text = bug ? page.state.text.replace(/^recorded_\w+ = .*\n/gm, "") : page.state.text;
   if (bug) page.say(`The file fails from this bug only if the bug is injected. Run: sim play ${operands}`, "saved");
+  if (bug) $("now").scrollIntoView({ block: "center" }); // the button is far below that line
   const isHash = /^([\da-f]{40}|[\da-f]{64})$/i.test(seed); // see ParseSeed
   const isSeed = isHash || /^(\d+|0x[\da-fA-F]+)$/.test(seed) && BigInt(seed) < 2n ** 64n;
   page.patcher.apply({ text }, isSeed ? assignment("", "seed", quoted(seed)) : "",
-    seeded => save(name + ".toml", "text/plain", comment + (seeded || text).replace(bugLine, "")));
+    seeded => save(file, "text/plain", (bug && `${bugComment}${operands}\n`) + (seeded || text).replace(bugLine, "")));
 }
 
 // stateOfFile returns the state of the page for a scenario file.
