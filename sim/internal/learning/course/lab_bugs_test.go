@@ -19,25 +19,28 @@ func TestLab_DefaultSearchFindsFigure8(t *testing.T) {
 	}
 }
 
+// rejection returns the changes that replace VoteGranted with a field of the opposite meaning.
+func rejection(field string) []string {
+	return []string{
+		"VoteGranted bool", field + " bool",
+		"!reply.VoteGranted", "reply." + field,
+		"isCurrent, lastTerm :=", "reply." + field + " = true; isCurrent, lastTerm :=",
+		"reply.VoteGranted = args.CandidateId, true", "reply." + field + " = args.CandidateId, false",
+	}
+}
+
 // TestLab_VotesAreCheckedInAnyReply runs each form of the reply with and without a lost vote.
 func TestLab_VotesAreCheckedInAnyReply(t *testing.T) {
 	deeptest.Only(t, "it compiles other modules")
-	rejection := func(field string) []string {
-		return []string{
-			"VoteGranted bool", field + " bool",
-			"!reply.VoteGranted", "reply." + field,
-			"isCurrent, lastTerm :=", "reply." + field + " = true; isCurrent, lastTerm :=",
-			"reply.VoteGranted = args.CandidateId, true", "reply." + field + " = args.CandidateId, false",
-		}
-	}
 	for name, changes := range map[string][]string{
 		"third field": {
 			"VoteGranted bool", "Voter int; VoteGranted bool",
 			"isCurrent, lastTerm :=", "reply.Voter = rf.me; isCurrent, lastTerm :=",
 		},
-		"other name": {"VoteGranted", "OK"},
-		"rejected":   rejection("Rejected"),
-		"declined":   rejection("Declined"),
+		"ok":       {"VoteGranted", "OK"},
+		"success":  {"VoteGranted", "Success"},
+		"rejected": rejection("Rejected"),
+		"declined": rejection("Declined"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := changedLab(t, changes)
@@ -52,6 +55,18 @@ func TestLab_VotesAreCheckedInAnyReply(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestLab_ReportSaysWhetherVotesWereChecked(t *testing.T) {
+	deeptest.Only(t, "it compiles other modules")
+	for field, isUnknown := range map[string]bool{"Vetoed": true, "Rejected": false} {
+		v := gradeLab(t, changedLab(t, rejection(field)), "none", partElection, 3)
+		report := strings.Join(strings.Fields(v.Text(text.Width)), " ")
+		if v.Failure != nil || v.Passed != partElection || v.Lab.UncheckedVotes != isUnknown ||
+			strings.Contains(report, "votes were not checked") != isUnknown {
+			t.Errorf("%s: want a pass with unchecked votes = %v, got %+v:\n%s", field, isUnknown, v.Lab, report)
+		}
 	}
 }
 
