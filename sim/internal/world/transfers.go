@@ -21,7 +21,7 @@ type transfers struct {
 }
 
 // transfer is a requested leadership transfer. It is over once a later term has a leader. It fails
-// if this takes longer than an election timeout (§3.10).
+// if this takes longer than two election timeouts: one to catch up, and one to win (§3.10).
 type transfer struct {
 	fault     int // the index of the fault that requests it
 	successor raft.ServerID
@@ -40,7 +40,7 @@ func (ts *transfers) reset(
 	}
 }
 
-// transferTimeout returns how long a leadership transfer may take.
+// transferTimeout returns how long each half of a leadership transfer may take.
 func (c *Config) transferTimeout() vtime.Duration {
 	return cmp.Or(c.longestElection(), vtime.Second)
 }
@@ -53,12 +53,13 @@ func (ts *transfers) request(i int, successor raft.ServerID) {
 	if i >= len(ts.config.Faults) {
 		return // the results of the nemesis's transfers are not reported
 	}
-	deadline := ts.recorder.Now().Add(ts.config.transferTimeout())
+	now, timeout := ts.recorder.Now(), ts.config.transferTimeout()
 	ts.requested = append(ts.requested, transfer{
-		fault: i, successor: successor, term: ts.cluster.servers[leader].Term(), deadline: deadline,
+		fault: i, successor: successor, term: ts.cluster.servers[leader].Term(),
+		deadline: now.Add(2 * timeout),
 	})
 	if ts.faults.IsActive(i) {
-		ts.queue.Push(vtime.Event{Key: endKey(i, deadline)})
+		ts.queue.Push(vtime.Event{Key: endKey(i, now.Add(timeout))})
 	}
 }
 
