@@ -58,6 +58,7 @@ func TestNeeds_ErrorUntilMet(t *testing.T) {
 			"workload.route=discover", "workload.retry_max=off", "fault=[]",
 			"fault=[{at='0s',do='slow_cpu',node='n1',by='1ms'}]", "fault=[{at='1s',do='isolate',node='c1'}]",
 			"fault=[{at='1s',do='cut',link={from='c1',to='n1'}}]"}},
+		{"storage.rot = 0.1", []string{"fault=[{at='1s',do='lose_disk',node='n1'}]"}},
 		{"expect.max_stale = '1s'", []string{"raft.reads=stale", "raft.reads=any"}},
 		{"expect.max_change_time = '1s'", []string{"fault=[{at='1s',do='add_node'}]", "nemesis.every=1s"}},
 	} {
