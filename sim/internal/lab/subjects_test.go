@@ -153,16 +153,16 @@ tables:
 }
 
 // misses runs a scenario with several seeds and returns "" if the scenario meets its expectations.
-// If a run does not pass, misses returns that run's status. Otherwise it lists the expected
-// coverage points that no run reached. It runs at least minSeeds seeds, and continues up to
-// maxSeeds while coverage points are missing.
+// If a run does not pass, and a sweep would not set it aside, misses returns that run's status.
+// Otherwise it lists the expected coverage points that no run reached. It runs at least minSeeds
+// seeds, and continues up to maxSeeds while coverage points are missing.
 func misses(l *Lab, s *scenario.Scenario, minSeeds, maxSeeds uint64) (missing string) {
 	l.Unread = withMarks
 	l.Unread.Marks = len(s.Expect.Sometimes) == 0
 	var all coverage.Counts
 	for seed := uint64(1); seed <= minSeeds || seed <= maxSeeds && missing != ""; seed++ {
 		r := l.Run(s, seed, nil)
-		if r.Status != Pass {
+		if !FoundNothing(&r) {
 			return string(r.Status)
 		}
 		all.Add(&r.Marks)
