@@ -39,7 +39,7 @@ var files = []file{
 // module of its own.
 const (
 	exampleServer = "sim/guest/quorumkv"
-	exampleModule = "module quorumkv\n\ngo 1.26.0\n"
+	exampleModule = "module quorumkv\n\ngo 1.27.0\n"
 )
 
 // manualFiles returns the files of the repository, to which the manual links. They keep their

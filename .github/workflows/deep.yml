@@ -13,7 +13,7 @@ jobs:
   deep:
     if: github.event.repository.visibility == 'public' || github.event.schedule != '17 3 * * 1-6'
     runs-on: ubuntu-latest
-    container: golang:1.26-bookworm # as root on Debian, the script installs the tools that it needs
+    container: golang:1.27-bookworm # as root on Debian, the script installs the tools that it needs
     timeout-minutes: 300
     steps:
     - uses: actions/checkout@v7

@@ -8,7 +8,7 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-latest
-    container: golang:1.26-bookworm # as root on Debian, the script installs the tools that it needs
+    container: golang:1.27-bookworm # as root on Debian, the script installs the tools that it needs
     timeout-minutes: 30
     steps:
     - uses: actions/checkout@v7

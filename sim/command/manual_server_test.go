@@ -26,7 +26,7 @@ func TestExampleServer(t *testing.T) {
 		confirm  = "sweep stress -seeds 1-20" + protocol
 		bug, fix = "return r, nil", "return r, s.file.Sync()"
 	)
-	files := map[string]string{"go.mod": "module quorumkv\n\ngo 1.26.0\n"}
+	files := map[string]string{"go.mod": "module quorumkv\n\ngo 1.27.0\n"}
 	for _, name := range []string{"main.go", "store.go", "server.toml"} {
 		data, err := os.ReadFile(filepath.Join(exampleServer, name))
 		if err != nil {

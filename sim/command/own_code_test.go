@@ -12,10 +12,10 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// newerGo is the release that .ci/deep tests besides Go 1.26.
-const newerGo = "1.27.3"
+// newerGo is newer than the release with which .ci/deep runs TestNewerGo.
+const newerGo = "1.27.5"
 
-// genericMethod is valid from Go 1.27 on. The parser of Go 1.26 rejects it.
+// genericMethod has recent syntax, which the tools that parse a user's source must accept.
 const genericMethod = `
 type box struct{}
 
@@ -174,8 +174,8 @@ func TestLabIgnoresAWorkspaceThatOmitsIt(t *testing.T) {
 // TestNewerGo builds a server, an adapter, and a lab that select a newer Go than the installed one.
 func TestNewerGo(t *testing.T) {
 	deeptest.Only(t, "it needs Go "+newerGo)
-	if goversion.Compare(runtime.Version(), goversion.Lang("go"+newerGo)) >= 0 {
-		t.Skip("no tested release is newer than " + runtime.Version())
+	if goversion.Compare(runtime.Version(), "go"+newerGo) >= 0 {
+		t.Skip("it needs an older Go than " + newerGo)
 	}
 	t.Setenv("GOTOOLCHAIN", "auto")
 	// The build constraint enables the new syntax, whatever the go line says.

@@ -116,7 +116,7 @@ func TestRaces(t *testing.T) {
 			return
 		}
 	}
-	t.Error("no seed found a violation; with v1.7.2, about one in ten does")
+	t.Error("no seed found a violation; with v1.7.3, about one in ten does")
 }
 
 // TestFailovers checks that frequent leader changes with random stalls make a follower commit a

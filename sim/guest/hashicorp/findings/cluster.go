@@ -32,7 +32,7 @@ type node struct {
 func newCluster(n network) (n1, n2, n3 *node, end func()) {
 	n1, n2, n3 = newServer("n1", n), newServer("n2", n), newServer("n3", n)
 	watchdog := time.AfterFunc(time.Minute, func() {
-		panic("timed out after a minute waiting for a step that occurs with hashicorp/raft v1.7.2")
+		panic("timed out after a minute waiting for a step that occurs with hashicorp/raft v1.7.3")
 	})
 	return n1, n2, n3, func() {
 		watchdog.Stop()

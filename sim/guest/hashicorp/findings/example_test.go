@@ -1,6 +1,6 @@
 package main
 
-// Each example records the behavior of v1.7.2 of the library. If an example fails or hangs with a
+// Each example records the behavior of v1.7.3 of the library. If an example fails or hangs with a
 // later version, the finding no longer holds as described.
 
 func Example_fallenTerm() {

@@ -9,7 +9,7 @@ import (
 
 // fallenTerm shows a server that votes for a new leader, reverts to the old leader's term, and
 // helps the old leader commit a write. Heartbeats are handled outside the main goroutine, and both
-// goroutines write the term (raft.go:1465 and 1668 in v1.7.2), so the older term can be written
+// goroutines write the term (raft.go:1465 and 1668 in v1.7.3), so the older term can be written
 // last.
 func fallenTerm() {
 	var n2Alone, n3Alone atomic.Bool

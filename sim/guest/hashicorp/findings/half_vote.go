@@ -10,7 +10,7 @@ import (
 )
 
 // halfVote shows that a vote is not persisted atomically. A server writes the vote's term and then
-// its candidate (raft.go:2130 in v1.7.2). If the second write fails or the server crashes before
+// its candidate (raft.go:2130 in v1.7.3). If the second write fails or the server crashes before
 // it, the disk pairs the new term with the previous candidate. The server then votes for that
 // candidate without comparing logs.
 func halfVote() {

@@ -9,7 +9,7 @@ import (
 )
 
 // lateTerm shows a leader that appends an entry in another leader's term. The leader reads its term
-// when it appends (raft.go:1248 in v1.7.2), and a heartbeat can increase the term while the main
+// when it appends (raft.go:1248 in v1.7.3), and a heartbeat can increase the term while the main
 // goroutine is busy. Here the main goroutine is blocked writing to the log file.
 func lateTerm() {
 	var cut atomic.Bool

@@ -9,7 +9,7 @@ import (
 )
 
 // learnerConfirms shows VerifyLeader succeeding on a leader that has been replaced. VerifyLeader
-// counts the response of a non-voter toward the majority (raft.go:983 in v1.7.2).
+// counts the response of a non-voter toward the majority (raft.go:983 in v1.7.3).
 func learnerConfirms() {
 	var partitioned atomic.Bool
 	n1, n2, n3, end := newCluster(func(from, to raft.ServerID, message any) bool {

@@ -1,4 +1,4 @@
-// Command findings reproduces failures of github.com/hashicorp/raft v1.7.2 under delayed messages
+// Command findings reproduces failures of github.com/hashicorp/raft v1.7.3 under delayed messages
 // and slow disks. Each finding is a file that runs a three-server cluster through the library's
 // public API, without the simulator. For example:
 //

@@ -9,7 +9,7 @@ import (
 )
 
 // oldLeader shows two of three servers that are connected but cannot elect a leader. One of them
-// heard from the old leader just as it became a candidate (raft.go:1471 in v1.7.2). For as long as
+// heard from the old leader just as it became a candidate (raft.go:1471 in v1.7.3). For as long as
 // this server remains a candidate, it believes that the old leader is still in charge, and so it
 // rejects all other candidates.
 func oldLeader() {

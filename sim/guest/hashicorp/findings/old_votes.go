@@ -9,7 +9,7 @@ import (
 
 // oldVotes shows votes from an old term electing a second leader in a newer term. A heartbeat
 // increases the candidate's term while it waits for votes, and the candidate does not check that a
-// vote is for its current term (raft.go:375 in v1.7.2).
+// vote is for its current term (raft.go:375 in v1.7.3).
 func oldVotes() {
 	var delivered atomic.Bool
 	voted, late := make(chan bool, 2), make(chan bool)

@@ -10,7 +10,7 @@ import (
 
 // staleEntry shows a follower applying an entry that no other server has. The new leader sends its
 // commit index without the corresponding entries, because it determines what to send before it
-// backs off (replication.go:170 and 213 in v1.7.2). The follower then commits up to the end of its
+// backs off (replication.go:170 and 213 in v1.7.3). The follower then commits up to the end of its
 // own log (raft.go:1568), instead of only the prefix known to match the leader's.
 func staleEntry() {
 	var cut atomic.Bool

@@ -203,7 +203,7 @@ func (b *builder) prepareTools(selected string) error {
 		return err
 	}
 	public := strings.NewReplacer(harnessDir, "sim/guest/wasm/mitlab") // the solution imports it
-	moved := map[string][]byte{"go.mod": []byte("module raftkv\ngo 1.26.0\n")}
+	moved := map[string][]byte{"go.mod": []byte("module raftkv\ngo 1.27.0\n")}
 	for name, text := range files {
 		moved[public.Replace(name)] = []byte(public.Replace(string(text)))
 	}

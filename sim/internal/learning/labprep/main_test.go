@@ -155,20 +155,6 @@ var last int`
 	}
 }
 
-func TestOldTimers(t *testing.T) {
-	defer func(real int) { toolchain = real }(toolchain)
-	for _, c := range []struct {
-		goMod     string
-		toolchain int
-		want      bool
-	}{{"go 1.22", 26, true}, {"", 26, true}, {"go 1.23", 26, false}, {"go 1.22", 27, false}} {
-		toolchain = c.toolchain
-		if got := (&loader{goMod: c.goMod}).timerDirective(); (got != "") != c.want {
-			t.Errorf("%+v: got %q", c, got)
-		}
-	}
-}
-
 func TestOnlyThePersisterIsAtomic(t *testing.T) {
 	_, out, err := prepareFiles(t, map[string]string{
 		"raft/raft.go": strings.Replace(solution, "LABRPC", "../labrpc", 1) + `

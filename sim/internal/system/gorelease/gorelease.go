@@ -3,8 +3,8 @@
 //
 // # Adding a release
 //
-// Add the release to this file, .ci/deep, the README, and sim/docs/testing/servers.md. In .ci/run,
-// use a staticcheck that can read its export data. Check each item below, and then run .ci/deep.
+// Add the release to this file, the README, and sim/docs/testing/servers.md. In .ci/run, use a
+// staticcheck that can read its export data. Check each item below, and then run .ci/deep.
 //
 // In sim/guest/wasm:
 //
@@ -22,7 +22,7 @@
 //     TestStandardLibraryEdits names each edit that no longer applies.
 //   - encoding/stacks/standard.go: Add the new packages of the standard library.
 //   - learning/labprep, with sim/guest/wasm/blackbox/random.go: Look for changes to ast.Object and
-//     to the GODEBUG settings asynctimerchan and randseednop (https://go.dev/doc/godebug#history).
+//     to the GODEBUG setting randseednop (https://go.dev/doc/godebug#history).
 //   - learning/course/lab_explain.go, with sim/guest/wasm/bug.go: Check the text of panics,
 //     goroutine dumps, and errors of the go command.
 //   - learning/play: Run its tests with Chromium installed.
@@ -38,7 +38,8 @@ import (
 	"sync"
 )
 
-// tested lists the releases, oldest first.
+// tested lists the releases, oldest first. Go 1.26 cannot build the simulator, but a module
+// file that it has built must keep running.
 var tested = []string{"go1.26", "go1.27"}
 
 // release matches the release in a version such as "go1.27.3" or "devel go1.28-8f2e1c0".

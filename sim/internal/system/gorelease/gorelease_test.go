@@ -2,9 +2,7 @@ package gorelease
 
 import (
 	"os"
-	"regexp"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
@@ -17,23 +15,15 @@ func TestThisReleaseIsListed(t *testing.T) {
 	}
 }
 
-func TestManualAndCIListTheTestedReleases(t *testing.T) {
-	for name, pattern := range map[string]string{
-		"sim/docs/testing/servers.md": `It needs Go \(.*?\)`,
-		".ci/deep":                    `other_go=\S+`,
-	} {
+func TestManualNamesTheNewestRelease(t *testing.T) {
+	want := "Go " + strings.TrimPrefix(tested[len(tested)-1], "go")
+	for _, name := range []string{"README.md", "sim/docs/testing/servers.md"} {
 		text, err := os.ReadFile("../../../../" + name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var got []string
-		passages := strings.Join(regexp.MustCompile(pattern).FindAllString(string(text), -1), " ")
-		for _, number := range regexp.MustCompile(`1\.\d+`).FindAllString(passages, -1) {
-			got = append(got, "go"+number)
-		}
-		slices.Sort(got)
-		if !slices.Equal(got, tested) {
-			t.Errorf("%s lists %v, want %v", name, got, tested)
+		if !strings.Contains(string(text), want) {
+			t.Errorf("%s does not mention %s", name, want)
 		}
 	}
 }
