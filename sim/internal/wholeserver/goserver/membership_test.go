@@ -80,7 +80,9 @@ func TestProcedures(t *testing.T) {
 		{"ready", "rejected =", "ready = 'LINE n{i}:6000 local x'\nrejected =", changes("do = 'add_node'"),
 			"add n4, start n4, ready n4"},
 		{"through a learner", "\nadd =", "\n#", changes("do = 'add_node'"), "add_learner n4, start n4, promote n4"},
-		{"in place", "rejected =", "replace = 'in_place'\nrejected =", changes("do = 'demote', node = 'n2'", replace),
+		// The crash makes n2 a follower. A leader that demotes itself leaves that request in doubt.
+		{"in place", "rejected =", "replace = 'in_place'\nrejected =",
+			changes("do = 'crash', node = 'n2', for = '1s'", "do = 'demote', node = 'n2', wait = '500ms'", replace),
 			"demote n2, remove n2, add n2, start n2"},
 		{"one voter", "", "", strings.Replace(changes("do = 'add_node'"), "num_nodes = 3", "num_nodes = 1", 1),
 			"add_learner n2, start n2, promote n2"},
