@@ -10,7 +10,7 @@ import (
 // oldLog shows uncommitted entries surviving a snapshot. A server that installs a snapshot keeps
 // the last 10,240 entries of its old log, even uncommitted ones (raft.go:1946 in v1.7.3). If it
 // later becomes leader, it sends them to a new server, because replication uses whichever entry the
-// log has at an index (replication.go:621). Here barriers fill the logs instead of client writes.
+// log has at an index (replication.go:623). Here barriers fill the logs instead of client writes.
 func oldLog() {
 	var cut atomic.Bool
 	offered, signalOffer := event()
