@@ -72,7 +72,7 @@ func TestCoverProfile(t *testing.T) {
 	const sweep = "sweep crash.toml -seeds 1-4 -coverpkg ./...," + coveredDependency
 	expectMatches(t, expectExit(t, exitPass, sweep+" -j 1 -coverprofile want.out"), `Expander.expand, \d+`)
 	want := contents(t, "want.out")
-	expectMatches(t, want, `example.com/kv/server/start_unix.go:5.19,5.44 1 4\n`)
+	expectMatches(t, want, `example.com/kv/server/start_unix.go:5.21,5.44 1 4\n`)
 	funcs, err := gobuild.Go(t.Context(), ".", nil, "tool", "cover", "-func", "want.out")
 	if err != nil {
 		t.Fatal(err)

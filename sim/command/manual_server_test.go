@@ -22,7 +22,7 @@ func TestExampleServer(t *testing.T) {
 	t.Chdir("../..")
 	const (
 		protocol = " -set protocol=" + exampleServer + "/server.toml"
-		search   = "sweep stress -max-failures 1" + protocol
+		search   = "sweep stress -seeds 2-20 -max-failures 1" + protocol
 		confirm  = "sweep stress -seeds 1-20" + protocol
 		bug, fix = "return r, nil", "return r, s.file.Sync()"
 	)
@@ -49,7 +49,7 @@ func TestExampleServer(t *testing.T) {
 
 	t.Run("bug", func(t *testing.T) {
 		deeptest.Only(t, "compiles the server")
-		code, stdout, stderr := typed(search + " -seeds 1-20 -keep 0")
+		code, stdout, stderr := typed(search + " -keep 0")
 		cause := regexp.MustCompile(`(?s)\n  history .*\n  cause .* unsynced writes? to /srv/n\d\.log`)
 		if code != exitViolation || !cause.MatchString(stdout) {
 			t.Errorf("exit code %d, want a wrong read that unsynced writes explain:\n%s%s", code, stdout, stderr)
