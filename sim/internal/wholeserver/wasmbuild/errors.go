@@ -99,6 +99,8 @@ func (b *builder) explain(f failure) error {
 	}
 	switch {
 	case isClient(f.goPackage):
+		name := filepath.Base(b.Client) // see [client.importable]
+		messages = strings.ReplaceAll(messages, "\t/"+name+":", "\t"+name+":")
 		return fmt.Errorf("%s does not compile:%s", b.clientName(f.goPackage), messages)
 	case f.Dir == "":
 		return fmt.Errorf("cannot find package %s%s%s%s", f.ImportPath, b.importChain(f.goPackage),
