@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/operating/importer/source"
 	"raftkv/sim/internal/operating/importer/syntax"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -82,6 +84,25 @@ func mongodb(c *conversion) {
 	}
 	c.setPriorities(members)
 }
+
+// mountedScripts returns the places of the scripts that any container mounts. Only one of them has
+// the members and timeouts, and a health check, a job, or a person may run it.
+func (c *conversion) mountedScripts() (all []string) {
+	for _, s := range c.reader.Sources {
+		for _, m := range s.Mounts {
+			for _, place := range c.placesOf(m) {
+				if ext := path.Ext(m.Key); ext == ".js" || ext == ".sh" {
+					all = append(all, place)
+				} else {
+					all = append(all, place+"/*.js", place+"/*.sh")
+				}
+			}
+		}
+	}
+	return all
+}
+
+func isOtherScript(f File) bool { return !syntax.ConfiguresReplicaSet(text.Decode(f.Data)) }
 
 // replicaSet returns the members of the replica set, and the setting that lists them.
 func (c *conversion) replicaSet() (members []member, list source.Setting) {

@@ -65,6 +65,11 @@ var (
 	commentLine = regexp.MustCompile(`(?m)^[ \t]*(#|//).*`)
 )
 
+// ConfiguresReplicaSet reports whether a script initiates or reconfigures a replica set of MongoDB.
+func ConfiguresReplicaSet(src string) bool {
+	return mongoUse.MatchString(commentLine.ReplaceAllString(src, ""))
+}
+
 // ReplicaSets returns the MongoDB replica set configurations in src, the text of f: the JavaScript
 // object literals that have a members array. Scripts and manifests embed them in many ways.
 func (f *File) ReplicaSets(src string) (sets []*Node) {
