@@ -51,8 +51,19 @@ func newError(mistakes []Mistake) *Error {
 		return cmp.Or(cmp.Compare(a.order, b.order), cmp.Compare(a.Source, b.Source),
 			cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})
+	mistakes = distinct(mistakes)
 	shown := min(len(mistakes), MaxErrors)
 	return &Error{Mistakes: mistakes[:shown], More: len(mistakes) - shown}
+}
+
+// distinct omits the repetitions of a message, which the copies of [Node.Repeat] cause.
+func distinct(all []Mistake) []Mistake {
+	seen := map[Mistake]bool{}
+	return slices.DeleteFunc(slices.Clone(all), func(m Mistake) bool {
+		isRepeated := seen[m]
+		seen[m] = true
+		return isRepeated
+	})
 }
 
 // Warnings lists the problems of a valid document. A public type can embed it under an unexported
@@ -62,7 +73,7 @@ type Warnings []Mistake
 func (w Warnings) list() []Mistake { return w }
 
 // WarningsOf returns the [Warnings] that v embeds.
-func WarningsOf(v interface{ list() []Mistake }) []Mistake { return v.list() }
+func WarningsOf(v interface{ list() []Mistake }) []Mistake { return distinct(v.list()) }
 
 // Leniency is true for an input in which a value that cannot take effect is only a warning. A
 // public type can embed it under an unexported alias, so that only [Tolerate] can set it.

@@ -60,9 +60,9 @@ func otherText(v *vocabulary.Vocabulary, r *record.Record, entries indexRange) s
 	case record.Blocked:
 		return pick(r.Servers == 0, "reaches every server", "cannot reach "+names(r.Servers))
 	case record.FaultBegan:
-		return fmt.Sprintf("fault %d begins: %s", r.Number, textOf(r))
+		return "a fault begins: " + textOf(r)
 	case record.FaultEnded:
-		return fmt.Sprintf("fault %d ends: %s", r.Number, textOf(r))
+		return "a fault ends: " + textOf(r)
 	case record.Healed:
 		return textOf(r)
 	case record.Finished:
