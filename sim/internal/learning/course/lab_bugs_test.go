@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
 )
 
 func TestLab_DefaultSearchFindsFigure8(t *testing.T) {
@@ -66,6 +68,28 @@ func TestLab_ReportSaysWhetherVotesWereChecked(t *testing.T) {
 		if v.Failure != nil || v.Passed != partElection || v.Lab.UncheckedVotes != isUnknown ||
 			strings.Contains(report, "votes were not checked") != isUnknown {
 			t.Errorf("%s: want a pass with unchecked votes = %v, got %+v:\n%s", field, isUnknown, v.Lab, report)
+		}
+	}
+}
+
+// TestLab_WithoutALeaderFailsPartA also replays the scenario that the report saves.
+func TestLab_WithoutALeaderFailsPartA(t *testing.T) {
+	deeptest.Only(t, "it compiles other modules")
+	const majority = "rf.votes > len(rf.peers)/2"
+	for name, c := range map[string]struct{ wins, run string }{
+		"at the start":     {"rf.votes > len(rf.peers)", "1-basic"},
+		"after the faults": {majority + " && rf.term < 3", "1-elections"},
+	} {
+		v := gradeLab(t, changedLab(t, []string{majority, c.wins}), "none", partElection, 3)
+		if m := v.Failure; v.Passed != 0 || m == nil || m.ID != "no-leader" || !strings.HasPrefix(m.Run, c.run) {
+			t.Fatalf("%s: want no-leader in %s:\n%s", name, c.run, v.Text(text.Width))
+		}
+		s, err := scenario.Parse("saved.toml", []byte(v.Failure.Scenario))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := new(lab.Lab).Run(s, *s.Seed, nil); r.Status != lab.Unmet {
+			t.Errorf("%s: the saved scenario has status %v, want %v", name, r.Status, lab.Unmet)
 		}
 	}
 }
