@@ -233,7 +233,7 @@ func TestReplays(t *testing.T) {
 		}
 		world := lab.Lab{Unread: lab.Unread{Until: r.worst[i].since}}
 		result := world.Run(s.Scenario, r.worst[i].seed, nil)
-		if got, want := outageOf(&result), r.worst[i].outage; got != want {
+		if got, want := OutageOf(&result), r.worst[i].outage; got != want {
 			t.Errorf("%s: again it is %v, want %v", r.describe(r.trials[i]), got, want)
 		}
 	}
