@@ -91,8 +91,6 @@ const leads = (server, term) => ({ run }) => elected(run, server, term);
 const fails = check => ({ result }) => result.violations.find(v => v.check === check);
 const happened = (kind, server) => ({ run }) =>
   run.records.find(r => r.kind === kind && (!server || r.server === server));
-const splitVote = ({ run }) => run.elections.find((r, i, all) => !elected(run, "", r.term) &&
-  all.findIndex(e => e.term === r.term) < i && all.some(e => e.term > r.term));
 const lastLeader = run => run.elections.findLast(r => r.kind === "became_leader")?.server;
 
 // successor finds the first election won by a server other than the first leader.
@@ -116,16 +114,30 @@ const entry2Stays = ({ run }) => commitsEntry2Early(run) &&
 const commitsEntry2Early = run => run.commits.some(r => r.index === 2 && r.term > 1 && hasEntry2(run, r));
 const hasEntry2 = (run, r) => stateBefore(run, r).all.get(r.server).entry(2)?.entry_term === 1;
 
-// healthyStepDown finds a leader that steps down for a later term. It must be running and connected to a majority,
-// both then and when the election of that term began.
-function healthyStepDown({ run }) {
-  function isHealthy(name, record) {
-    const servers = stateBefore(run, record), leader = servers.all.get(name);
+// twoLeaders finds the record after whose instant two running servers are leaders.
+const twoLeaders = ({ run }) => run.records.find(r => {
+  if (r.kind !== "became_leader" && r.kind !== "resumed") return false;
+  run.servers.goTo(run.takenBy(time(r)));
+  return [...run.servers].filter(s => s.look === "leader").length > 1;
+});
+
+// healthyStepDown finds a leader that steps down for a later term. It must have been running and connected to a
+// majority ever since the timer expired that began the election of that term, or its pre-vote.
+function healthyStepDown({ run: { servers, records, elections, names } }) {
+  function isHealthy(name, taken) {
+    servers.goTo(taken);
+    const leader = servers.all.get(name);
     const isReached = s => s.life === "running" && !s.blocked.includes(name) && !leader.blocked.includes(s.name);
-    return leader.look === "leader" && 2 * [...servers].filter(isReached).length > run.names.length;
+    return leader.look === "leader" && 2 * [...servers].filter(isReached).length > names.length;
   }
-  return run.records.find(r => r.kind === "became_follower" &&
-    [r, run.elections.find(e => e.term === r.term)].every(at => at && isHealthy(r.server, at)));
+  return records.find((r, end) => {
+    const election = r.kind === "became_follower" && elections.find(e => e.term === r.term);
+    if (!election) return false;
+    const role = records.findLast(e => e.event < election.event && e.server === election.server &&
+      e.kind.startsWith("became_"));
+    const start = records.indexOf(role?.kind === "became_pre_candidate" ? role : election);
+    return start < end && records.slice(start, end + 1).every((_, i) => isHealthy(r.server, start + i));
+  });
 }
 
 // lostWrite finds the response to a write whose entry no server has at the end, or that a commit has replaced.
@@ -245,14 +257,8 @@ const lessons = [
         this lesson's clocks.`],
     ] },
   { title: "Two leaders", ...calm, controls: ["zoom"], task: "Make two servers leaders at the same time.",
-    hint: "An isolated leader does not learn that a new leader was elected.", done: a => a.result.marks.two_leaders,
+    hint: "An isolated leader does not learn that a new leader was elected.", done: twoLeaders,
     learned: "Raft allows two leaders in different terms. The old one cannot commit new entries without a majority." },
-  { title: "Cause a split vote", ...calm, controls: ["zoom"],
-    text: calm.text.replace("[raft]", "[raft]\npre_vote = false"),
-    task: "Make an election end in a split vote.",
-    hint: "Crash the leader. Then force an election timeout on three servers without moving the cursor.",
-    done: splitVote,
-    learned: "If no candidate wins a majority, the cluster needs another election in a higher term." },
   { title: "Disruptive server", ...calm, controls: ["editor", "zoom"],
     task: "Force a healthy leader to step down.",
     hint: `Force an election timeout on a follower. If nothing changes, set pre_vote and check_quorum to false in the

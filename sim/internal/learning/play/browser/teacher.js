@@ -94,8 +94,8 @@ function learned({ learned }, { event }, answer) {
 }
 
 // missed returns the feedback for a failed attempt. If no explanation applies, it repeats the task and the hint.
-function missed({ missed, task, hint }, answer) {
-  for (const [i, [isSo, words]] of (missed ? [...missed, [() => true, `${task} ${hint}`]] : []).entries()) {
+function missed({ missed = [], task, hint }, answer) {
+  for (const [i, [isSo, words]] of [...missed, [() => true, `${task} ${hint}`]].entries()) {
     const found = isSo(answer);
     if (!found) continue;
     const link = found.event ? [" ", linkTo(found.event, "Go to the event")] : [];
