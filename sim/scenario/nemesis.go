@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -153,8 +154,9 @@ var faultWeights = toml.ValueKind[fault.Weights]{
 		for _, c := range n.Children {
 			i := slices.Index(kindNames(), c.Key)
 			if i < 0 {
-				r.Errorf(c.At, "unknown fault kind %q%s; valid kinds: %s", toml.Truncate(c.Key),
-					text.DidYouMean(c.Key, kindNames()), strings.Join(kindNames(), ", "))
+				r.Errorf(c.At, "unknown fault kind %q%s", toml.Truncate(c.Key),
+					cmp.Or(text.DidYouMean(c.Key, kindNames()),
+						"; valid kinds: "+strings.Join(kindNames(), ", ")))
 				ok = false
 				continue
 			}

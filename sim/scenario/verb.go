@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -62,9 +63,9 @@ var verbs = toml.ValueKind[record.Verb]{
 	Read: func(r *toml.Reader, n *toml.Node) (record.Verb, bool) {
 		name, _ := n.Value.(string)
 		v, known := faultverb.Named(name)
-		if !known { // the list is long, so the suggestion comes first
-			r.Errorf(n.ValueAt, "%s%s, want %s", toml.Describe(n), suggestVerb(name),
-				text.JoinOr(toml.Quoted(verbNames())))
+		if !known { // the list is long, so a suggestion replaces it
+			r.Errorf(n.ValueAt, "%s%s", toml.Describe(n), cmp.Or(suggestVerb(name),
+				", want "+text.JoinOr(toml.Quoted(verbNames()))))
 			return 0, false
 		}
 		return record.Verb(v.Number), true
