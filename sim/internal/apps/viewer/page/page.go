@@ -35,13 +35,11 @@ type Page struct {
 
 // New returns a page for a run whose result is already known. The caller must then pass the run's
 // records to [Page.Observe]. For a long run, the page includes only the events around the given
-// event. If event is 0, it defaults to the first violation, the longest outage of a run with an
-// unmet expectation, the first fault, or the start of the run, in that order of preference.
+// event. If event is 0, it defaults to the first violation, where the run has missed an
+// expectation, the first fault, or the start of the run, in that order of preference.
 func New(s *scenario.Scenario, result *lab.Result, event uint64) *Page {
-	hasOutage := result.Struck.First != 0 && lab.Unavailability(result) != ""
-	if event == 0 && result.Status == lab.Unmet && hasOutage {
-		start := lab.AfterInstant(result.UnavailableFrom)
-		event = new(lab.Lab).RunUntil(s, result.Seed, start, nil).World.Event
+	if missed := lab.MissedAt(s, result); event == 0 && missed != (lab.Stop{}) {
+		event = new(lab.Lab).RunUntil(s, result.Seed, missed, nil).World.Event
 	}
 	p := &Page{scenario: s, result: result, initialEvent: event}
 	// A saved run's directory must have no other files.

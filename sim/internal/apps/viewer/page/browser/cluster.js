@@ -11,11 +11,18 @@ class Ring {
   static flying = 300; // maximum messages shown
 
   constructor(run, root) {
-    this.run = run;
-    const count = run.names.length, center = count <= 5 ? 176 : 200; // a smaller ring has larger text
+    Object.assign(this, { run, root });
+    this.layOut(run.names);
+  }
+
+  // layOut replaces the ring with one for the given servers.
+  layOut(names) {
+    const { run, root } = this;
+    this.names = names.join();
+    const count = names.length, center = count <= 5 ? 176 : 200; // a smaller ring has larger text
     root.setAttribute("viewBox", `0 0 ${2 * center} ${2 * center}`);
     this.radius = Math.max(7, Math.min(34, 2.2 * 140 / count));
-    this.places = new Map(run.names.map((name, i) => {
+    this.places = new Map(names.map((name, i) => {
       const angle = (i / count - 0.25) * 2 * Math.PI, away = center - 20 - this.radius;
       return [name, [center + away * Math.cos(angle), center + away * Math.sin(angle)]];
     }));
@@ -43,13 +50,15 @@ class Ring {
     return { group, term, log, vote, timer };
   }
 
-  draw(servers, event, moment) {
+  draw(all, event, moment) {
+    const servers = [...all].filter(s => s.exists), names = servers.map(s => s.name);
+    if (names.join() !== this.names) this.layOut(names);
     const { words } = this.run, texts = [];
     for (const server of servers) {
       const { group, term, log, vote, timer } = this.servers.get(server.name);
-      const { isLearner } = server, isUp = server.life === "running";
+      const { seat } = server, isUp = server.life === "running";
       const hasTerm = isUp || server.term > 0 && server.life !== "?"; // the term is unknown after a real log ends
-      group.setAttribute("class", "server " + server.look + (isLearner ? " learner" : ""));
+      group.setAttribute("class", "server " + server.look + (seat ? " nonvoter" : ""));
       term.textContent = hasTerm ? `${words.Term} ${server.term || (words.Origin ? "?" : 0)}` : server.life;
       log.textContent = server.end ? `${server.commit}/${server.end}` : "";
       if (words.Level) log.textContent = server.applied || "";
@@ -59,13 +68,14 @@ class Ring {
       vote.setAttribute("y", this.radius + (isLong ? 29 : 21));
       if (words.Level && server.look === "running") term.textContent = "";
       const voted = server.vote ? `${words.VoteFor} ${server.vote}` : "";
-      vote.textContent = [!isUp && hasTerm && server.life, isLearner && "learner", voted].filter(Boolean).join(", ");
+      vote.textContent = [!isUp && hasTerm && server.life, seat, voted].filter(Boolean).join(", ");
       const countdown = $("timers").checked && this.run.timers.running(server, event, moment);
       timer.setAttribute("stroke-dasharray", `${countdown ? fractionLeft(countdown, moment) : 0} 2`);
       const inTerm = words.Level && !server.term ? "" : ` in ${words.Term} ${server.term} ${voted}`;
-      texts.push(`${server.name} ${this.run.own(server.look)}${isLearner ? " (learner)" : ""}${inTerm}`);
+      texts.push(`${server.name} ${this.run.own(server.look)}${seat && ` (${seat})`}${inTerm}`);
     }
     this.label.textContent = texts.join(", ");
+    $("members").textContent = this.run.showsMembers ? configurations(servers) : "";
     this.links.draw(servers, moment);
     this.drawFlights(moment);
   }
@@ -75,8 +85,9 @@ class Ring {
     this.run.messages.during(moment, moment, message => {
       if (message.from > moment || message.to <= moment || used === Ring.flying) return;
       const part = (moment - message.from) / (message.to - message.from);
-      const [x, y] = this.places.get(message.record.server);
-      const [x2, y2] = this.places.get(message.record.peer);
+      const ends = [message.record.server, message.record.peer].map(name => this.places.get(name));
+      if (!ends.every(Boolean)) return;
+      const [[x, y], [x2, y2]] = ends;
       const dot = this.dots[used] ||= this.flights.appendChild(svg("circle", {}));
       dot.setAttribute("class", "message " + message.type);
       dot.setAttribute("r", message.type === "heartbeat" ? 3 : 5.5);
@@ -88,6 +99,12 @@ class Ring {
   }
 }
 
+// configurations returns a line for each configuration that a server with memory uses.
+function configurations(servers) {
+  const groups = Map.groupBy(servers.filter(s => s.life !== "down"), s => s.configuration);
+  return [...groups].map(([text, group]) => `Configuration on ${group.map(s => s.name).join(" ")}: ${text}`).join("\n");
+}
+
 // Logs shows each server's log at the cursor.
 class Logs {
   constructor(run, table) {
@@ -97,7 +114,7 @@ class Logs {
   }
 
   draw(servers, event) {
-    const all = [...servers].filter(s => s.life !== "absent" && s.life !== "gone");
+    const all = [...servers].filter(s => s.exists);
     const [leader] = all.filter(s => s.role === "leader").sort((a, b) => b.term - a.term);
     const progress = all.map(s => leader && this.run.progress.at(leader.name, s.name, event));
     const hasProgress = progress.some(Boolean);
@@ -133,7 +150,7 @@ class Logs {
     const entry = server.entry(index);
     if (!entry) return this.acceptance(server.accepted.get(index));
     const state = index <= server.applied ? "applied" : index <= server.commit ? "committed" : "open";
-    const what = this.run.commands.get(entry.digest) || entry.entry;
+    const what = this.run.commands.get(entry.digest) || [entry.entry, votersIn(entry)].filter(Boolean).join(": ");
     const { Entry, Term, Committed } = this.run.words;
     const status = { applied: "applied", committed: Committed, open: `not known to be ${Committed}` }[state];
     const skipped = state === "applied" && this.run.skipped.get(index);
@@ -175,12 +192,14 @@ function row({ names: [first, ...others], look, cells, match, next }) {
   return `<tr class="${look}">${head}${cells}</tr>`;
 }
 
+const votersIn = ({ entry, text }) => entry === "configuration" ? text : undefined;
+
 const escaped = text => text.replace(/[&<>"]/g, c => `&#${c.charCodeAt(0)};`);
 
 // commandLines returns the lines of a log cell, as HTML: the operation and the key. An entry from before the first
 // record has only a description, such as "append x=a".
-function commandLines(run, { digest, entry }) {
-  const { action, key } = run.invoked.get(digest) || {};
+function commandLines(run, record) {
+  const { digest, entry } = record, { action, key = votersIn(record) } = run.invoked.get(digest) || {};
   const described = (run.actions[action] || entry.replace(/^configuration$/, "config")).split(/[ =]/);
   return [described[0], key ?? described[1]].filter(Boolean).map(line => `<small>${escaped(line)}</small>`).join("");
 }

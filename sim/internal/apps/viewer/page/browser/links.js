@@ -7,7 +7,7 @@ class Links {
 
   constructor(run, places, radius) {
     Object.assign(this, { run, places, radius });
-    const { names } = run;
+    const names = [...places.keys()];
     this.pairs = names.length > Links.most ? [] : pairsOf(names);
     this.shading = svg("g", { class: "groups" });
     this.lines = svg("g", { class: "links" }, ...this.pairs.map(pair => this.line(pair)));
@@ -29,8 +29,7 @@ class Links {
   }
 
   draw(servers, moment) {
-    const present = [...servers].filter(s => s.life !== "absent" && s.life !== "gone");
-    const names = present.map(s => s.name), lists = this.blockedAt(present, moment);
+    const names = servers.map(s => s.name), lists = this.blockedAt(servers, moment);
     const partitions = this.run.faults.all.filter(({ verb, clients, from, to_ns: to }) =>
       verb === "partition" && clients && from <= moment && (to < 0 || to / 1e6 > moment));
     const key = [names, ...lists, partitions.map(fault => fault.event)].join(";");
@@ -38,10 +37,7 @@ class Links {
     this.key = key;
     const blocked = new Map(names.map((name, i) => [name, new Set(lists[i])]));
     const blocks = (a, b) => blocked.get(a).has(b), isBroken = ([a, b]) => blocks(a, b) || blocks(b, a);
-    this.pairs.forEach((pair, i) => {
-      const exists = pair.every(name => blocked.has(name));
-      this.lines.children[i].setAttribute("class", !exists ? "absent" : isBroken(pair) ? "broken" : "");
-    });
+    this.pairs.forEach((pair, i) => this.lines.children[i].setAttribute("class", isBroken(pair) ? "broken" : ""));
     const groups = components(names, (a, b) => !blocks(a, b) || !blocks(b, a));
     const within = groups.flatMap(pairsOf).filter(isBroken).map(([a, b]) =>
       blocks(a, b) ? { ends: [a, b], isOneWay: !blocks(b, a) } : { ends: [b, a], isOneWay: true });
