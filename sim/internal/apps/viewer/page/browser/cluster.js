@@ -199,7 +199,8 @@ const escaped = text => text.replace(/[&<>"]/g, c => `&#${c.charCodeAt(0)};`);
 // commandLines returns the lines of a log cell, as HTML: the operation and the key. An entry from before the first
 // record has only a description, such as "append x=a".
 function commandLines(run, record) {
-  const { digest, entry } = record, { action, key = votersIn(record) } = run.invoked.get(digest) || {};
+  const { digest, entry } = record;
+  const { action, key = votersIn(record)?.replace("voters ", "") } = run.invoked.get(digest) || {};
   const described = (run.actions[action] || entry.replace(/^configuration$/, "config")).split(/[ =]/);
   return [described[0], key ?? described[1]].filter(Boolean).map(line => `<small>${escaped(line)}</small>`).join("");
 }
