@@ -22,6 +22,7 @@ const (
 // why it contains no rule of Raft or of the store.
 var sharedFunctions = map[string]string{
 	"raft/api.SetOf":             isSetOperation,
+	"raft/api.ServerSet.All":     isSetOperation,
 	"raft/api.ServerSet.Has":     isSetOperation,
 	"raft/api.ServerSet.Len":     isSetOperation,
 	"raft/api.ServerSet.Next":    isSetOperation,
