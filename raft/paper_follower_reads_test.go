@@ -207,3 +207,136 @@ func TestFollowerReads_LearnersWaitForNoHeartbeat(t *testing.T) {
 		}
 	}
 }
+
+// deferringFollower returns n1 as a follower of n2, with a window of two requests. Reads 1 and 2
+// have filled the window, and reads 3 and 4 are deferred.
+func deferringFollower(t *testing.T) *subject {
+	t.Helper()
+	s := followerWith(t, raft.Options{FollowerReads: true, InflightMax: 2}, 1, 1, 1, 1)
+	s.receives(heartbeatOfN2)
+	s.readsAndAsks("n1->n2 ReadIndex term=1 incarnation=2 read=1")
+	s.readsAndAsks("n1->n2 ReadIndex term=1 incarnation=2 read=2")
+	s.readsAndDefers()
+	s.readsAndDefers()
+	return s
+}
+
+// readsAndAsks checks that the node accepts a read, and sends the given request.
+func (s *subject) readsAndAsks(request string) {
+	s.t.Helper()
+	s.reads()
+	s.refuses(0)
+	s.owes(request)
+}
+
+// readsAndDefers checks that the node accepts a read, and sends no request.
+func (s *subject) readsAndDefers() {
+	s.t.Helper()
+	s.reads()
+	s.refuses(0)
+	s.owes()
+}
+
+func TestFollowerReads_6_4_ShareARequestWhenTheWindowIsFull(t *testing.T) {
+	s := deferringFollower(t)
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=1 commit=1")
+	s.answers(1, 1)
+	s.owes("n1->n2 ReadIndex term=1 incarnation=2 read=4")
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=2 commit=1")
+	s.answers(2, 1) // the leader may have chosen this index before reads 3 and 4 arrived
+	s.owes()
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=4 commit=1")
+	s.answers(4, 1)
+	s.owes()
+}
+
+func TestFollowerReads_EachResponseOpensAWholeWindow(t *testing.T) {
+	s := deferringFollower(t)
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=2 commit=1")
+	s.owes("n1->n2 ReadIndex term=1 incarnation=2 read=4")
+	s.readsAndAsks("n1->n2 ReadIndex term=1 incarnation=2 read=5")
+	s.readsAndDefers()
+}
+
+// The deferred reads do not also wait for the entry that the earlier reads need.
+func TestFollowerReads_DeferredReadsWaitOnlyForTheResponse(t *testing.T) {
+	s := deferringFollower(t)
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=2 commit=3")
+	s.answers(0, 0)
+	s.owes("n1->n2 ReadIndex term=1 incarnation=2 read=4")
+}
+
+func TestFollowerReads_AResponseToAnEarlierProcessOpensNoWindow(t *testing.T) {
+	s := deferringFollower(t)
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=1 read=2 commit=1")
+	s.owes()
+	s.readsAndDefers()
+}
+
+// asksAfterFourHeartbeats checks that the fourth heartbeat of n2 causes the request, and no earlier one.
+func (s *subject) asksAfterFourHeartbeats(request string) {
+	s.t.Helper()
+	const response = "n1->n2 AppendEntriesResponse term=1 prev=1 accepted match=1:1"
+	for range 3 {
+		s.receives(heartbeatOfN2)
+		s.owes(response)
+	}
+	s.receives(heartbeatOfN2)
+	s.owes(response, request)
+}
+
+// The requests of the whole window are lost, and then the shared request too.
+func TestFollowerReads_DeferredReadsSurviveLostRequests(t *testing.T) {
+	const shared = "n1->n2 ReadIndex term=1 incarnation=2 read=4"
+	s := deferringFollower(t)
+	s.asksAfterFourHeartbeats(shared)
+	s.asksAfterFourHeartbeats(shared)
+	s.readsAndDefers() // a repeated request opens no window
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=4 commit=1")
+	s.answers(4, 1)
+	s.owes("n1->n2 ReadIndex term=1 incarnation=2 read=5")
+}
+
+// The responses for reads 1 and 4 are lost. A later response replaces each of them.
+func TestFollowerReads_DeferredReadsSurviveLostResponses(t *testing.T) {
+	const shared = "n1->n2 ReadIndex term=1 incarnation=2 read=4"
+	s := deferringFollower(t)
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=2 commit=1")
+	s.answers(2, 1)
+	s.owes(shared)
+	s.asksAfterFourHeartbeats(shared)
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=4 commit=1")
+	s.answers(4, 1)
+	s.readsAndAsks("n1->n2 ReadIndex term=1 incarnation=2 read=5")
+	s.readsAndAsks("n1->n2 ReadIndex term=1 incarnation=2 read=6")
+}
+
+func TestFollowerReads_ANewLeaderIsAskedForTheDeferredReads(t *testing.T) {
+	s := deferringFollower(t)
+	s.receives("n3->n1 AppendEntries term=2 prev=1:1 commit=1 entries=[]")
+	s.owes("n1->n3 AppendEntriesResponse term=2 prev=1 accepted match=1:1",
+		"n1->n3 ReadIndex term=2 incarnation=2 read=4")
+	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=2 commit=1")
+	s.answers(0, 0)
+	s.receives("n3->n1 ReadIndexResponse term=2 incarnation=2 read=4 commit=1")
+	s.answers(4, 1)
+	s.readsAndAsks("n1->n3 ReadIndex term=2 incarnation=2 read=5")
+}
+
+// The term stays the same, so the lost requests would otherwise still fill the window.
+func TestFollowerReads_TheFirstReadAfterIsolationIsNotDeferred(t *testing.T) {
+	s := followerWith(t, raft.Options{FollowerReads: true, InflightMax: 2, PreVote: true}, 1, 1, 1, 1)
+	s.receives(heartbeatOfN2)
+	s.reads()
+	s.reads()
+	s.readsAndDefers()
+	s.timesOut(raft.ElectionTimer)
+	if !s.out.DropReads {
+		t.Error("the reads still wait")
+	}
+	s.receives(heartbeatOfN2)
+	s.owes("n1->n2 AppendEntriesResponse term=1 prev=1 accepted match=1:1")
+	s.readsAndAsks("n1->n2 ReadIndex term=1 incarnation=2 read=4")
+	s.readsAndAsks("n1->n2 ReadIndex term=1 incarnation=2 read=5")
+	s.readsAndDefers()
+}
