@@ -183,10 +183,10 @@ func TestAddedFields_GetTheRightVerdicts(t *testing.T) {
 func TestReplacedField_DoubleVoteIsFound(t *testing.T) {
 	p := builtAlone(t,
 		Change{"raft/follower_reads.go", "isIsolated  bool", "asked uint8"},
-		Change{"raft/follower_reads.go", " || n.followerReads.isIsolated", ""},
-		Change{"raft/follower_reads.go", "n.followerReads.isIsolated = true", ""},
+		Change{"raft/follower_reads.go", " || f.isIsolated", ""},
+		Change{"raft/follower_reads.go", "isIsolated, n.followerReads.requests = true, 0", "requests = 0"},
 		Change{"raft/terms.go", "n.followerReads.isIsolated = false", ""},
-		Change{"raft/state.go", "s.flags(f.isIsolated)", ""},
+		Change{"raft/state.go", "f.isIsolated, ", ""},
 		atVoteRequest("if n.id == 3 && n.followerReads.asked < 3 { n.followerReads.asked++ }"),
 		votesAgainIf("n.followerReads.asked > 2"))
 	fieldVerdict{oneElection + " -copies", 1, "vote_once"}.check(t, p)
