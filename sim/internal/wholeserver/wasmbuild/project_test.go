@@ -26,7 +26,7 @@ func TestWorkspaceIsAsForGoBuild(t *testing.T) {
 		})
 		args := []string{"list", "-f={{.DefaultGODEBUG}}{{.Module.Version}}", "app", "x.org/dep"}
 		want, err := gobuild.Go(t.Context(), root, []string{goFlags}, args...)
-		// Later releases of Go add the settings that have changed since 1.26.
+		// The go command adds the settings that have changed since the go line of the workspace.
 		if !strings.Contains(want, "panicnil=1") || strings.Contains(want, "http2client") ||
 			!strings.HasSuffix(want, "\nv0.9.0") {
 			t.Fatalf("%s: the go command has %q, %v; want the workspace's settings", requirement, want, err)
@@ -107,5 +107,43 @@ func TestLinkerFlagsAndLanguage(t *testing.T) {
 	s.Package = "./app/new"
 	if _, err := s.Build(t.Context()); err == nil || !strings.Contains(err.Error(), "go1.21") {
 		t.Errorf("got error %v, want one about the language version", err)
+	}
+}
+
+// TestOldGoIsRefused uses a go command that reports a version, and records all other calls.
+func TestOldGoIsRefused(t *testing.T) {
+	deeptest.OnlyUnix(t, "shell scripts")
+	const script = `#!/bin/sh
+case "$1 $2" in
+"env -json") printf '{"GOVERSION": "%s", "GOMOD": "%s/go.mod"}' "$FAKE_VERSION" "$PWD" ;;
+"env GOVERSION") printf '%s\n%s\n' "$FAKE_VERSION" "$PWD" ;;
+env*) ;;
+*) echo "$*" >>calls; exit 1 ;;
+esac
+`
+	bin := t.TempDir()
+	if err := os.WriteFile(filepath.Join(bin, "go"), []byte(script), 0o777); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", bin)
+	for goVersion, isOld := range map[string]bool{
+		"go1.26.8": true, "go1.9": true, "go1.26.8-X:nodwarf5": true,
+		"go1.27rc1": false, "go1.27.0": false, "devel go1.27-8f2e1c0": false,
+	} {
+		t.Setenv("FAKE_VERSION", goVersion)
+		dir := t.TempDir()
+		_, err := newBuilder(t.Context(), Server{Dir: dir, Package: "."})
+		if (err != nil) != isOld {
+			t.Errorf("%s: got the error %v, want one: %v", goVersion, err, isOld)
+		} else if isOld {
+			for _, want := range []string{goVersion, dir, "GOTOOLCHAIN=go1.27.0"} {
+				if !strings.Contains(err.Error(), want) {
+					t.Errorf("%s: the error %q lacks %q", goVersion, err, want)
+				}
+			}
+		}
+		if calls, err := os.ReadFile(filepath.Join(dir, "calls")); err == nil {
+			t.Errorf("%s: the version is checked only after these commands:\n%s", goVersion, calls)
+		}
 	}
 }
