@@ -271,6 +271,8 @@ func TestReaderSaysWhatIsWrong(t *testing.T) {
 		{"no kind", first + "\n" + `{"event":1}`, 2, ""},
 		{"another message", first + "\n" + `{"kind":"sent","message":"InstallEntries"}`, 2, `message "InstallEntries"`},
 		{"a misspelled field", first + "\n" + `{"kind":"sent","entry-term":1}`, 2, `"entry-term" "entry_term"`},
+		{"a misspelled field with an escape", first + "\n" + `{"kind":"sent","\u0074rem":1}`, 2, `"trem" "term"`},
+		{"an invalid escape in a name", first + "\n" + `{"kind":"sent","\u00":1}`, 2, "JSON"},
 		{"a number as text", first + "\n" + `{"kind":"sent","term":"1"}`, 2, "term 2^64"},
 		{"a negative number", first + "\n" + `{"kind":"sent","count":-1}`, 2, "count -1 2^32"},
 		{"a text as number", first + "\n" + `{"kind":7}`, 2, "kind"},
@@ -291,13 +293,31 @@ func TestReaderSaysWhatIsWrong(t *testing.T) {
 			}
 			continue
 		}
-		if e := new(trace.LineError); !errors.As(err, &e) || e.Line != test.line {
+		if e, ok := errors.AsType[*trace.LineError](err); !ok || e.Line != test.line {
 			t.Errorf("%s: got %v, want an error at line %d", test.name, err, test.line)
 			continue
 		}
 		wantData(t, errors.Unwrap(err), strings.Fields(test.data)...)
 		lastLine := test.text[strings.LastIndex(test.text, "\n")+1:]
 		golden.Error(t, fmt.Sprintf("%s: %.120s", test.name, lastLine), err)
+	}
+}
+
+// TestNamesMayHaveEscapes checks that another JSON encoding of a name does not change a trace.
+func TestNamesMayHaveEscapes(t *testing.T) {
+	text := written(t, recordsOf(t, 1)[:100], 5, 9)
+	want, err := read(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// These cover the header, a record, a gap, and the last line.
+	for _, name := range []string{"format", "seed", "event", "kind", "skipped", "end", "hash"} {
+		escaped := strings.ReplaceAll(text, `"`+name+`":`, fmt.Sprintf(`"\u%04x%s":`, name[0], name[1:]))
+		if escaped == text {
+			t.Errorf("the trace has no field %s", name)
+		} else if got, err := read(escaped); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("an escape in the name %s changes the trace; error %v", name, err)
+		}
 	}
 }
 
@@ -332,7 +352,7 @@ func FuzzReader(f *testing.F) {
 		got, err := read(text)
 		if err != nil {
 			s := err.Error()
-			if e := new(trace.LineError); !errors.As(err, &e) || !printableLine.MatchString(s) ||
+			if _, ok := errors.AsType[*trace.LineError](err); !ok || !printableLine.MatchString(s) ||
 				goNames.MatchString(s) {
 				t.Fatalf("%q is no sentence", s)
 			}
@@ -395,7 +415,7 @@ func TestAReaderThatFails(t *testing.T) {
 	if err == nil {
 		err = reader.Play(func(*record.Record) {}, nil)
 	}
-	if e := new(trace.LineError); !errors.Is(err, readErr) || !errors.As(err, &e) {
+	if _, ok := errors.AsType[*trace.LineError](err); !ok || !errors.Is(err, readErr) {
 		t.Errorf("Play() = %v", err)
 	}
 }
