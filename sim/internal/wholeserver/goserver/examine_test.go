@@ -9,6 +9,7 @@ import (
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
 )
 
 func TestGoroutines(t *testing.T) {
@@ -55,11 +56,26 @@ func TestHangIdentities(t *testing.T) {
 		"double-lock": "hang in main.passGate",
 		"cond-leak":   "hang in main.awaitSignal",
 		"busy-loop":   "hang in main.spin",
+
+		"generic-lock-leak": "hang in main.(*guarded[...]).keep[...]",
 	} {
 		s := load(t, describe(t, "-bug "+bug, `limits.recovery = "2s"`), small())
 		if r := new(lab.Lab).Run(s, 1, nil); r.Identity() != want {
 			t.Errorf("%s: the identity is %q, want %q", bug, r.Identity(), want)
 		}
+	}
+}
+
+// TestALeakedGoroutineIsBlocked has a goroutine that holds a mutex, and that the profile
+// goroutineleak has marked. If it counted as running, the function that locked would be blamed.
+func TestALeakedGoroutineIsBlocked(t *testing.T) {
+	t.Parallel()
+	s, isMarked := load(t, describe(t, "-bug profiled-send", `limits.recovery = "2s"`), small()), false
+	r := new(lab.Lab).Run(s, 1, func(r *record.Record) {
+		isMarked = isMarked || r.Kind == record.Printed && strings.HasSuffix(r.Text, "leaked goroutines: 1")
+	})
+	if want := "hang in main.notify"; !isMarked || r.Identity() != want {
+		t.Errorf("the goroutine is marked: %v; the identity is %q, want %q", isMarked, r.Identity(), want)
 	}
 }
 

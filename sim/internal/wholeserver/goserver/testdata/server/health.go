@@ -2,10 +2,12 @@ package main
 
 import (
 	"hash/crc32"
+	"io"
 	"log"
 	"net/http"
 	"os"
 	"runtime/debug"
+	"runtime/pprof"
 	"strings"
 	"sync"
 	"syscall"
@@ -79,7 +81,40 @@ func hang() {
 	case "busy-loop":
 		gate.Lock()
 		spin()
+	case "generic-lock-leak":
+		table.keep(struct{ key, value string }{})
+	case "profiled-send":
+		profiler.Do(func() { go profileLeaks() })
+		gate.Lock()
+		notify()
 	}
+}
+
+// A guarded is a value with a mutex.
+type guarded[T any] struct {
+	sync.Mutex
+	value T
+}
+
+var table guarded[struct{ rows map[string][]byte }]
+
+//go:noinline
+func (g *guarded[T]) keep[R any](result R) R {
+	g.Lock()
+	return result
+}
+
+//go:noinline
+func notify() { make(chan int) <- 1 }
+
+var profiler sync.Once
+
+// profileLeaks makes the runtime mark the goroutines that nothing can wake.
+func profileLeaks() {
+	time.Sleep(100 * time.Millisecond)
+	profile := pprof.Lookup("goroutineleak")
+	must(profile.WriteTo(io.Discard, 0))
+	log.Print("leaked goroutines: ", profile.Count())
 }
 
 func passGate() {
