@@ -51,21 +51,26 @@ func TestDiskFaults(t *testing.T) {
 	} {
 		t.Run(c.shown, func(t *testing.T) {
 			t.Parallel()
-			var careless lab.Result
-			s := load(t, describe(t, c.careless, allDiskFaults), c.scenario)
-			for seed := uint64(1); careless.Violation == nil && seed <= 5; seed++ {
-				careless = new(lab.Lab).Run(s, seed, nil)
-			}
+			careless := load(t, describe(t, c.careless, allDiskFaults), c.scenario)
+			careful := load(t, describe(t, c.careful, allDiskFaults), c.scenario)
 			var failure strings.Builder
-			careless.Explain(s)
-			careless.WriteFailure(&failure, 200)
-			if violated(&careless) != "acknowledged" || !strings.Contains(failure.String(), c.shown) {
-				t.Errorf("want a lost write that shows %q, got\n%s", c.shown, &failure)
+			for seed := uint64(1); seed <= 30; seed++ {
+				r := new(lab.Lab).Run(careless, seed, nil)
+				if r.Status == lab.Pass { // the damage may be harmless, or excuse the server
+					continue
+				}
+				if r, damaged := damagedBy(careful, seed); r.Status != lab.Pass || damaged != raft.SetOf(1) {
+					t.Fatalf("seed %d of the careful server: status %v, violation %v, damaged %v",
+						seed, r.Status, r.Violation, damaged)
+				}
+				failure.Reset()
+				r.Explain(careless)
+				r.WriteFailure(&failure, 200)
+				if violated(&r) == "acknowledged" && strings.Contains(failure.String(), c.shown) {
+					return
+				}
 			}
-			r, damaged := damagedBy(load(t, describe(t, c.careful, allDiskFaults), c.scenario), careless.Seed)
-			if r.Status != lab.Pass || damaged != raft.SetOf(1) {
-				t.Errorf("the careful server: status %v, violation %v, damaged %v", r.Status, r.Violation, damaged)
-			}
+			t.Errorf("no seed has a lost write that shows %q; the last failure is\n%s", c.shown, &failure)
 		})
 	}
 }

@@ -36,6 +36,9 @@ func TestAPassHidesNothing(t *testing.T) {
 		exact   = `value = '^200 {"value": "(.*)"}$'`
 	)
 	long := strings.Replace(small(`{do = "heal", at = "44s"}`), `"3s"`, `"45s"`, 1)
+	// The load outlasts the faults, however quickly the clients' requests are rejected.
+	starting := small(`{do = "crash", at = "2s", node = "n1", for = "800ms"}`, restart)
+	starting = strings.Replace(starting, "requests_per_client = 15", "requests_per_client = 50", 1)
 	for _, c := range []struct{ name, flags, keys, scenario, violated, caveats string }{
 		{"a correct server", "", exact + "\nforbidden_output = 'panic'", small(restart), "", ""},
 		{"a crash loop", "-bug crash-loop", "", small(crash), "liveness", "exits"},
@@ -66,8 +69,7 @@ func TestAPassHidesNothing(t *testing.T) {
 		{"no handler for SIGTERM", "-bug no-handler", "", small(restart), "", "no handler"},
 		{"a handler for another signal", "-bug other-handler", "", small(restart), "", "no handler"},
 		{"a handler that raises SIGTERM again", "-reraise", "", small(restart), "", ""},
-		{"SIGTERM during a start", "-bug no-handler", "",
-			small(`{do = "crash", at = "2s", node = "n1", for = "800ms"}`, restart), "", "short load"},
+		{"SIGTERM during a start", "-bug no-handler", "", starting, "", ""},
 		{"a damaged server", "-bug panic-at-restart", allDiskFaults, three(rot), "", "exits, not read, waived"},
 		{"damage that is over", "-bug panic-at-restart", allDiskFaults + "restart_panics = true",
 			three(full, crash), "liveness", "exits, waived"},

@@ -98,17 +98,26 @@ func firstSeed(t *testing.T, s *scenario.Scenario, match func(*scenario.Scenario
 	return 0
 }
 
+// TestLargeValues searches the seeds with large values, which the correct server must pass, until
+// each bug has caused a violation.
 func TestLargeValues(t *testing.T) {
 	deeptest.Only(t, "runs stress with values of more than 64 KB")
 	t.Parallel()
-	for flags, want := range map[string]lab.Status{
-		"": lab.Pass, "-bug short-length": lab.Violated, "-bug repeated-block": lab.Violated,
-	} {
-		s := load(t, describe(t, flags, localGet), "generate = true")
-		seed := firstSeed(t, s, func(s *scenario.Scenario) bool { return s.Cluster.Client.ValueSize.Max > 1<<16 })
-		if r := new(lab.Lab).Run(s, seed, nil); r.Status != want {
-			t.Errorf("flags %q, seed %d: status %v, violation %v", flags, seed, r.Status, r.Violation)
+	stress := func(flags string) *scenario.Scenario { return load(t, describe(t, flags, localGet), "generate = true") }
+	correct, missed := stress(""), []string{"short-length", "repeated-block"}
+	for seed := uint64(0); seed < 500 && len(missed) > 0; seed++ {
+		if correct.ForSeed(seed).Cluster.Client.ValueSize.Max <= 1<<16 {
+			continue
 		}
+		if r := new(lab.Lab).Run(correct, seed, nil); r.Status != lab.Pass {
+			t.Fatalf("seed %d without a bug: status %v, violation %v", seed, r.Status, r.Violation)
+		}
+		missed = slices.DeleteFunc(missed, func(bug string) bool {
+			return new(lab.Lab).Run(stress("-bug "+bug), seed, nil).Status == lab.Violated
+		})
+	}
+	if len(missed) > 0 {
+		t.Errorf("no seed with large values finds the bugs %q", missed)
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 
 // secondVersion returns the keys that name version 2 of the server in testdata, in a module of its own.
 func secondVersion(t *testing.T) string {
-	dir, module := t.TempDir(), []byte("module example.com/second\n\ngo 1.26\n")
+	dir, module := t.TempDir(), []byte("module example.com/second\n\ngo 1.27\n")
 	err := os.CopyFS(dir, os.DirFS("testdata/server"))
 	if err := cmp.Or(err, os.WriteFile(filepath.Join(dir, "go.mod"), module, 0o666)); err != nil {
 		t.Fatal(err)
@@ -39,21 +39,32 @@ func firstFailure(s *scenario.Scenario, seeds uint64) (r lab.Result) {
 	return r
 }
 
-// TestStressFindsAnIncompatibility checks a bug that neither version has by itself.
+// TestStressFindsAnIncompatibility checks a bug that neither version has by itself. The seeds that
+// fail vary with the release of Go, and so do their symptoms.
 func TestStressFindsAnIncompatibility(t *testing.T) {
 	deeptest.Only(t, "compiles a second server")
 	second := secondVersion(t)
-	r := firstFailure(load(t, describe(t, "-bug new-format", second), "generate = true"), 10)
-	// If the key is overwritten next, the symptom is "stale read or lost write".
-	if r.Status != lab.Violated || !strings.HasSuffix(r.Symptom, "lost write") {
-		t.Fatalf("status %v with the symptom %q, want a lost write", r.Status, r.Symptom)
+	stress := func(flags, keys string) *scenario.Scenario {
+		return load(t, describe(t, flags, keys), "generate = true")
 	}
-	for _, c := range []struct{ flags, keys string }{{"", second}, {"-bug new-format", ""}} {
-		other := new(lab.Lab).Run(load(t, describe(t, c.flags, c.keys), "generate = true"), r.Seed, nil)
-		if other.Status != lab.Pass {
-			t.Errorf("%q, %q: seed %d has the violation %v", c.flags, c.keys, r.Seed, other.Violation)
+	wrong := stress("-bug new-format", second)
+	controls := map[string]*scenario.Scenario{"bug": stress("", second), "upgrade": stress("-bug new-format", "")}
+	var l lab.Lab
+	for seed := uint64(1); seed <= 50; seed++ {
+		r := l.Run(wrong, seed, nil)
+		if r.Status == lab.Pass {
+			continue
+		}
+		for name, s := range controls {
+			if other := new(lab.Lab).Run(s, seed, nil); other.Status != lab.Pass {
+				t.Fatalf("seed %d without the %s: status %v, violation %v", seed, name, other.Status, other.Violation)
+			}
+		}
+		if r.Symptom == "lost write" {
+			return
 		}
 	}
+	t.Error("no seed loses a write")
 }
 
 // sameVersion returns the key that upgrades the server in testdata to itself, which needs no build.
