@@ -1,9 +1,11 @@
 package command
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,7 +24,7 @@ func TestExampleServer(t *testing.T) {
 	t.Chdir("../..")
 	const (
 		protocol = " -set protocol=" + exampleServer + "/server.toml"
-		search   = "sweep stress -seeds 2-20 -max-failures 1" + protocol
+		search   = "sweep stress -seeds 1-20 -max-failures 2" + protocol
 		confirm  = "sweep stress -seeds 1-20" + protocol
 		bug, fix = "return r, nil", "return r, s.file.Sync()"
 	)
@@ -50,19 +52,34 @@ func TestExampleServer(t *testing.T) {
 	t.Run("bug", func(t *testing.T) {
 		deeptest.Only(t, "compiles the server")
 		code, stdout, stderr := typed(search + " -keep 0")
+		if code != exitViolation {
+			t.Fatalf("exit code %d, want a violation:\n%s%s", code, stdout, stderr)
+		}
+		verdict := regexp.MustCompile("(?s)```\n(  history .*?)```")
+		excerpt := verdict.FindStringSubmatch(manual["sim/docs/testing/fixing.md"])
+		if excerpt == nil {
+			t.Fatal("fixing.md shows no verdict")
+		}
+		// No seed need have all the lines that the manual shows, so search for each line.
+		unseen := slices.DeleteFunc(slices.Collect(strings.Lines(excerpt[1])), func(line string) bool {
+			return line == "...\n"
+		})
 		cause := regexp.MustCompile(`(?s)\n  history .*\n  cause .* unsynced writes? to /srv/n\d\.log`)
-		if code != exitViolation || !cause.MatchString(stdout) {
-			t.Errorf("exit code %d, want a wrong read that unsynced writes explain:\n%s%s", code, stdout, stderr)
-		}
-		_, excerpt, _ := strings.Cut(manual["sim/docs/testing/fixing.md"], search+"\n```\n\n```\n")
-		excerpt, _, _ = strings.Cut(excerpt, "```")
-		for line := range strings.Lines(excerpt) {
-			if line != "...\n" && !strings.Contains(formOf(stdout), formOf(line)) {
-				t.Errorf("the manual shows a line like none in the output: %s%s", line, stdout)
+		for seed := 1; ; seed++ {
+			if strings.Contains(strings.Join(strings.Fields(stdout), " "), lossIdentity) {
+				if !cause.MatchString(stdout) || strings.Contains(stdout, "stale_reads") {
+					t.Fatalf("want unsynced writes as the cause, and no suggestion of stale_reads:\n%s", stdout)
+				}
+				unseen = slices.DeleteFunc(unseen, func(line string) bool {
+					return strings.Contains(formOf(stdout), formOf(line))
+				})
 			}
-		}
-		if strings.Contains(stdout, "stale_reads") {
-			t.Errorf("the verdict suggests stale_reads for a lost write:\n%s", stdout)
+			if len(unseen) == 0 {
+				break
+			} else if seed > 60 {
+				t.Fatalf("no failure with the identity %q has lines like %q", lossIdentity, unseen)
+			}
+			_, stdout, _ = typed(fmt.Sprint("sweep stress -keep 0 -seeds ", seed, protocol))
 		}
 	})
 	t.Run("fix", func(t *testing.T) {
