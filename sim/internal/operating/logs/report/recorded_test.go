@@ -15,6 +15,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // A trueLeader is a line of leaders.txt, which was recorded by polling the running servers.
@@ -164,7 +165,11 @@ func TestRecorded_NewestVersions(t *testing.T) {
 
 // TestRecorded_WrappersChangeNothing checks that logs give the same findings if each line is wrapped in JSON.
 func TestRecorded_WrappersChangeNothing(t *testing.T) {
-	forEachRecording(t, func(t *testing.T, _ string, paths []string) {
+	quick := []string{"etcd-3.4", "etcd-3.6", "hashicorp", "hashicorp-json"} // each as text and as JSON
+	forEachRecording(t, func(t *testing.T, truth string, paths []string) {
+		if !slices.Contains(quick, filepath.Base(filepath.Dir(truth))) {
+			deeptest.OnlyFull(t, "it reads the logs once for each wrapper")
+		}
 		plain := readFiles(t, paths)
 		want := findings(plain, New(plain))
 		for _, wrapper := range []struct{ format, newline string }{
