@@ -96,8 +96,8 @@ func simInProcess(ts *testscript.TestScript, args []string) scriptRun {
 
 func runScriptProgram(ts *testscript.TestScript, args []string) scriptRun {
 	code := 0
-	var exit *exec.ExitError
-	if err := ts.Exec(args[0], args[1:]...); errors.As(err, &exit) {
+	err := ts.Exec(args[0], args[1:]...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		code = exit.ExitCode()
 	} else {
 		ts.Check(err)

@@ -41,8 +41,9 @@ func TestABugInTheSimulator(t *testing.T) {
 	if p.Seeds, err = campaign.ParseSeeds("7"); err != nil {
 		t.Fatal(err)
 	}
-	var bug *campaign.Bug
-	if err := New(p).Run(campaign.Options{Workers: 1}); !errors.As(err, &bug) {
+	err = New(p).Run(campaign.Options{Workers: 1})
+	bug, ok := errors.AsType[*campaign.Bug](err)
+	if !ok {
 		t.Fatalf("got %v", err)
 	}
 	if bug.Run != p.Label(campaign.Position{Major: 7}) || bug.Value != "no log" ||
