@@ -1,0 +1,162 @@
+package importer
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"raftkv/sim/internal/system/sysinfo"
+)
+
+// podWith returns a pod with one container, which has the given keys and volume mounts.
+func podWith(keys, mounts, volumes string) string {
+	return fmt.Sprintf("-- pod.yaml --\nkind: Pod\nspec:\n  containers: [{%s, volumeMounts: [%s]}]\n  volumes: [%s]\n",
+		keys, mounts, volumes)
+}
+
+// configMapWith returns a further document of a manifest: a ConfigMap with one file.
+func configMapWith(name, file, text string) string {
+	return fmt.Sprintf("---\nkind: ConfigMap\nmetadata: {name: %s}\ndata:\n  %s: |\n    %s\n", name, file,
+		strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n    "))
+}
+
+const (
+	consulAgent = "image: consul, args: [agent, -server]"
+	consulMount = "{name: a, mountPath: /consul/config}"
+)
+
+// TestVolumes_OnlyLoadedOnesCount has pods with several volumes, or manifests with several ConfigMaps.
+func TestVolumes_OnlyLoadedOnesCount(t *testing.T) {
+	const (
+		vault      = "image: vault, command: [vault, server, -config=/vault/config/v.hcl]"
+		vaultMount = "{name: a, mountPath: /vault/config}"
+		base       = "{name: a, configMap: {name: base}}"
+		both       = base + ", {name: b, configMap: {name: tuning}}"
+		properties = "process.roles=controller\ncontroller.quorum.fetch.timeout.ms=8000"
+	)
+	vaultMaps := configMapWith("base", "v.hcl", slowVault) + configMapWith("tuning", "v.hcl", fastVault)
+	consulMaps := configMapWith("base", "base.json", consulServer) + configMapWith("tuning", "timers.json", fastConsul)
+	checkMounts(t, map[string]mountCase{
+		// The warning says that the multiplier was not read.
+		"ConfigMap that no pod names": {want: "5s..10s", warnings: 1,
+			text: podWith(vault, vaultMount, base) + vaultMaps},
+		"ConfigMap that is mounted elsewhere": {want: "5s..10s", warnings: 1, assumed: "ConfigMap tuning",
+			text: podWith(vault, vaultMount+", {name: b, mountPath: /vault/examples}", both) + vaultMaps},
+		"ConfigMap that an init container copies": {want: "1s..2s", assumed: "although",
+			text: podWith("image: consul, args: [agent, -config-file=/etc/consul/base.json]",
+				"{name: a, mountPath: /etc/consul}, {name: c, mountPath: /consul/config}",
+				both+", {name: c, emptyDir: {}}") +
+				"  initContainers: [{image: busybox, command: [cp, /tuning/timers.json, /out]}]\n" + consulMaps},
+		"projected ConfigMaps": {want: "1s..2s", assumed: "Secret certs", text: podWith(consulAgent, consulMount,
+			"{name: a, projected: {sources: [{configMap: {name: tuning}}, {secret: {name: certs}}, "+
+				"{configMap: {name: base}}]}}") + consulMaps},
+		"Secret beside a ConfigMap": {want: "1s..2s", assumed: "Secret gossip",
+			text: podWith("image: consul, args: [agent, -config-dir=/etc/consul, -config-dir=/etc/keys]",
+				"{name: a, mountPath: /etc/consul}, {name: b, mountPath: /etc/keys}",
+				base+", {name: b, secret: {secretName: gossip}}") + configMapWith("base", "a.json", fastConsul)},
+		"directory named like a volume": {want: "error pod.yaml:4: Secret prod",
+			text: podWith(consulAgent, consulMount, "{name: a, secret: {secretName: prod}}") +
+				"-- a/laptop.json --\n" + fastConsul},
+		"hostPath for data": {want: "8s..8.5s", assumed: "/srv/example/kafka",
+			text: podWith("image: bitnami/kafka", "{name: b, mountPath: /bitnami/kafka}, "+
+				"{name: a, mountPath: /opt/bitnami/kafka/config/server.properties, subPath: server.properties}",
+				base+", {name: b, hostPath: {path: /srv/example/kafka}}") +
+				configMapWith("base", "server.properties", properties)},
+	})
+}
+
+// TestVolumes_Remedies follows each suggestion of the errors about a volume that was not read.
+func TestVolumes_Remedies(t *testing.T) {
+	pod := func(volume string) string { return podWith(consulAgent, consulMount, "{name: a, "+volume+"}") }
+	for name, test := range map[string]struct{ text, words string }{
+		"ConfigMap": {pod("configMap: {name: prod}"), "ConfigMap prod missing"},
+		"Secret":    {pod("secret: {secretName: prod}"), "Secret prod files"},
+		"hostPath":  {pod("hostPath: {path: /srv/example/prod}"), "/srv/example/prod missing"},
+		"Compose secret": {service("consul", "agent -server") +
+			"    secrets: [{source: prod, target: /consul/config/a.json}]\nsecrets: {prod: {external: true}}\n",
+			"./prod missing"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := follow(test.text)
+			if err == nil || !containsAll(err.Error(), test.words) ||
+				!strings.Contains(err.Error(), "an empty file named prod ") {
+				t.Fatalf("got %v, want an error with %s that suggests an empty file", err, test.words)
+			}
+			for file, want := range map[string]string{
+				"-- copy.json --\n" + fastConsul: `"1s..2s"`,
+				"-- prod --\n":                   `"5s..10s"`,
+			} {
+				c, err := followFirst(2, test.text+file)
+				if err != nil {
+					t.Errorf("with %q: %v", file, err)
+				} else if got := c.raftSetting("election_timeout").Value; got != want {
+					t.Errorf("with %q: got %s, want %s", file, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestMounts_Paths(t *testing.T) {
+	const file = "-- conf/a.json --\n" + fastConsul
+	secret := func(command, use string) string {
+		return service("consul", command) + "    secrets: [" + use + "]\nsecrets: {s: {file: ./conf/a.json}}\n" + file
+	}
+	const variable = "    environment: {CONSUL_CONFIG_DIR: /etc/consul.d}\n"
+	checkMounts(t, map[string]mountCase{
+		"secret with a target": {want: "1s..2s",
+			text: secret("agent -server", "{source: s, target: /consul/config/a.json}")},
+		"secret with a relative target": {want: "1s..2s",
+			text: secret("agent -config-file=/run/secrets/a.json", "{source: s, target: a.json}")},
+		"secret that is not loaded": {want: "5s..10s", assumed: "./conf/a.json", text: secret("agent -server", "s")},
+
+		"CONSUL_CONFIG_DIR": {want: "1s..2s",
+			text: service("consul", "agent -server", "./conf:/etc/consul.d") + variable + file},
+		"CONSUL_CONFIG_DIR replaces the default": {want: "5s..10s", assumed: "./conf",
+			text: service("consul", "agent -server", "./conf:/consul/config") + variable + file},
+		"CONSUL_CONFIG_DIR for Vault": {want: "1s..2s",
+			text: service("vault", "server", "./conf:/vault/config") + variable + "-- conf/v.hcl --\n" + fastVault},
+
+		"working_dir": {want: "1s..2s",
+			text: service("consul", "agent -config-file=a.json", "./conf:/app") + "    working_dir: /app\n" + file},
+		"workingDir": {want: "1s..2s", text: podWith("image: consul, workingDir: /app, args: [agent, -config-dir=.]",
+			"{name: a, mountPath: /app}", "{name: a, hostPath: {path: /srv/example/conf}}") + file},
+		"docker run -w": {want: "1s..2s",
+			text: "-- run.sh --\ndocker run -w /app -v ./conf:/app consul agent -config-file=a.json\n" + file},
+		"backticks": {want: "1s..2s",
+			text: "-- run.sh --\ndocker run -v `pwd`/conf:/consul/config consul agent -server\n" + file},
+	})
+}
+
+// BenchmarkMountedFiles reports how many times as much CPU time 200 mounted files take as 20.
+func BenchmarkMountedFiles(b *testing.B) {
+	input := func(n int) string {
+		var volumes []string
+		files := ""
+		for i := range n {
+			volumes = append(volumes, fmt.Sprintf("./%d.json:/consul/config/%[1]d.json", i))
+			files += fmt.Sprintf("-- %d.json --\n"+`{"service": {"name": "web%[1]d"}}`+"\n", i)
+		}
+		keys := "image: consul, command: agent -server, volumes: [" + strings.Join(volumes, ", ") + "]"
+		return "-- compose.yaml --\n" + services(3, keys) + files
+	}
+	measure := func(n int) time.Duration {
+		text, start := input(n), sysinfo.CPUTime()
+		c, err := follow(text)
+		if err != nil {
+			b.Fatal(err)
+		}
+		if len(c.files) != n+1 {
+			b.Fatalf("got %d files, want %d", len(c.files), n+1)
+		}
+		return sysinfo.CPUTime() - start
+	}
+	var few, many time.Duration
+	for b.Loop() {
+		few += measure(20)
+		many += measure(200)
+	}
+	b.ReportMetric(many.Seconds()/few.Seconds(), "ratio")
+	b.ReportMetric(many.Seconds()/float64(b.N), "cpu-s/200-files")
+}
