@@ -203,3 +203,46 @@ func TestImportSet(t *testing.T) {
 		}
 	}
 }
+
+// TestImport_SuggestsSelectingTemplates checks the advice for a file that exceeds the limit.
+func TestImport_SuggestsSelectingTemplates(t *testing.T) {
+	run := inFolder(t)
+	const server = "---\n# Source: consul/templates/server.yaml\napiVersion: v1\nkind: Pod\n" +
+		"spec: {containers: [{image: consul, args: [agent, -server, -bootstrap-expect=1]}]}\n"
+	padding := strings.Repeat("# a comment\n", importer.MaxFileBytes/10)
+	for _, test := range []struct {
+		name, text string
+		code       int
+		suggests   bool
+	}{
+		{"chart.yaml", server + padding, exitInvalid, true},
+		{"selected.yaml", server, exitPass, false},
+		{"etcd.yaml", "election-timeout: 1000\n" + padding, exitInvalid, false},
+	} {
+		writeFile(t, test.name, test.text)
+		code, _, stderr := run("import " + test.name)
+		stderr = strings.Join(strings.Fields(stderr), " ")
+		if code != test.code || strings.Contains(stderr, "helm template -s") != test.suggests ||
+			strings.Contains(stderr, test.name+" is larger than 1 MiB") != (code == exitInvalid) {
+			t.Errorf("%s: got exit code %d and %q, want %d; want the advice: %v", test.name, code, stderr,
+				test.code, test.suggests)
+		}
+	}
+}
+
+// TestImport_FindsScriptInMountedDirectory searches a real directory that also has unusable files.
+func TestImport_FindsScriptInMountedDirectory(t *testing.T) {
+	run := inFolder(t)
+	if err := os.Mkdir("scripts", 0o777); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, "compose.yaml", "services: {a: {image: mongo, command: --replSet a, volumes: [./scripts:/s]}}")
+	writeFile(t, "scripts/rs.js", `rs.initiate({members: [{host: "a"}], settings: {electionTimeoutMillis: 5000}})`)
+	writeFile(t, "scripts/seed.js", strings.Repeat("db.a.insertOne({})\n", importer.MaxFileBytes/10))
+	writeFile(t, "scripts/installer.sh", "#!/bin/sh\n\x00")
+	code, stdout, stderr := run("import compose.yaml")
+	if code != exitPass || !strings.Contains(stdout, `election_timeout = "5s..5.75s"`) ||
+		strings.Contains(stdout, "seed.js") || strings.Contains(stdout, "installer.sh") {
+		t.Errorf("got exit code %d, want the timeout of rs.js and no other script:\n%s%s", code, stdout, stderr)
+	}
+}
