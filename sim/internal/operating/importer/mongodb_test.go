@@ -53,7 +53,9 @@ func TestMongoDB_ReadsAScriptInAConfigMap(t *testing.T) {
 		"of the server": podWith(server, mount, volume),
 		"of a job":      podWith(server, "", "") + job,
 	} {
-		t.Run(name, func(t *testing.T) { checkReplicaSet(t, text+configMapWith("init", "rs.js", initiate), initiated, 1) })
+		t.Run(name, func(t *testing.T) {
+			checkReplicaSet(t, text+configMapWith("init", "rs.js", initiate), initiated, 1)
+		})
 	}
 }
 
