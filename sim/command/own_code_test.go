@@ -178,18 +178,26 @@ func TestNewerGo(t *testing.T) {
 		t.Skip("it needs an older Go than " + newerGo)
 	}
 	t.Setenv("GOTOOLCHAIN", "auto")
-	// The build constraint enables the new syntax, whatever the go line says.
-	const newer, older = "//go:build go1.27\n\n", "//go:build !go1.27\n\n"
 	const toolchain = "toolchain go" + newerGo + "\n"
+	// No build constraint tells two releases of Go 1.27 apart, so each program checks its runtime.
+	const checkGo = `
+import "runtime"
+
+func init() {
+	if runtime.Version() != "go` + newerGo + `" {
+		panic("built by " + runtime.Version())
+	}
+}
+` + genericMethod
 	ids, err := os.ReadFile("../guest/wasm/testdata/ids/main.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ name, goMod, goWork string }{
 		{"go line", "go " + newerGo + "\n", ""},
-		{"toolchain line", "go 1.26.0\n" + toolchain, ""},
-		{"workspace", "go 1.26.0\n", "go 1.26.0\n" + toolchain + "use .\n"},
-		{"unrelated workspace", "go " + newerGo + "\n", "go 1.26.0\nuse ./other\n"},
+		{"toolchain line", "go 1.27.0\n" + toolchain, ""},
+		{"workspace", "go 1.27.0\n", "go 1.27.0\n" + toolchain + "use .\n"},
+		{"unrelated workspace", "go " + newerGo + "\n", "go 1.27.0\nuse ./other\n"},
 	} {
 		module := map[string]string{"go.mod": "module lab\n" + c.goMod}
 		if c.goWork != "" {
@@ -200,8 +208,8 @@ func TestNewerGo(t *testing.T) {
 				"server.toml":      "package = '.'\nservers = 1\npreempt = true\nclient = 'client/client.go'\n",
 				"client/client.go": idleClient + genericMethod,
 				"main.go":          "package main\nfunc main() { panic(\"built from \" + variant) }\n",
-				"box_linux.go":     newer + "package main\nvar variant = box{}.pass(\"Linux\")\n" + genericMethod,
-				"other.go":         "//go:build !linux || !go1.27\n\npackage main\nvar variant = \"another file\"\n",
+				"box_linux.go":     "package main" + checkGo + "var variant = box{}.pass(\"Linux\")\n",
+				"other.go":         "//go:build !linux\n\npackage main\nvar variant = \"another file\"\n",
 			})
 			saved := filepath.Join(t.TempDir(), "run")
 			code, out := runSim("default@1", "-set", "protocol="+filepath.Join(dir, "server.toml"),
@@ -216,8 +224,7 @@ func TestNewerGo(t *testing.T) {
 		t.Run(c.name+"/adapter", func(t *testing.T) {
 			dir := userTree(t, module, map[string]string{
 				"main.go": string(ids), "points.go": "package main\n//points:in ./...\n",
-				"box.go":   newer + "package main\n" + genericMethod,
-				"other.go": older + "package main\nvar _ = wrongFile\n",
+				"box.go": "package main" + checkGo,
 			})
 			edit := "go mod edit -require raftkv@v0.0.0 -replace 'raftkv=" + repository(t) + "'"
 			if out, ok := runIn(t, dir, edit); !ok {
@@ -229,9 +236,7 @@ func TestNewerGo(t *testing.T) {
 		})
 		t.Run(c.name+"/lab", func(t *testing.T) {
 			wantUnwrittenLab(t, userTree(t, module, map[string]string{
-				"raft1/raft.go":  labSkeleton,
-				"raft1/box.go":   newer + "package raft\n" + genericMethod,
-				"raft1/other.go": older + "package raft\nvar _ = wrongFile\n",
+				"raft1/raft.go": labSkeleton, "raft1/box.go": "package raft" + checkGo,
 			}))
 		})
 	}
