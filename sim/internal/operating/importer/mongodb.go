@@ -10,7 +10,6 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/operating/importer/source"
 	"raftkv/sim/internal/operating/importer/syntax"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -41,6 +40,11 @@ func (c *conversion) addedMembers() (members []member) {
 }
 
 func mongodb(c *conversion) {
+	own := c.text(c.clusterName)
+	c.sources = slices.DeleteFunc(slices.Clone(c.sources), func(s *source.Source) bool {
+		id := c.view(s).text("_id") // a directory may hold the scripts of all shards
+		return id != own && own != "" && id != "" && !strings.ContainsAny(own+id, "${")
+	})
 	setting := func(key string) string { return "settings." + key + " config.settings." + key }
 	c.setValue("heartbeat", c.get(setting("heartbeatIntervalMillis"), milliseconds, "2000"))
 	v := c.get(setting("electionTimeoutMillis"), milliseconds, "10000")
@@ -91,18 +95,15 @@ func (c *conversion) mountedScripts() (all []string) {
 	for _, s := range c.reader.Sources {
 		for _, m := range s.Mounts {
 			for _, place := range c.placesOf(m) {
+				all = append(all, place+"/*.js", place+"/*.sh")
 				if ext := path.Ext(m.Key); ext == ".js" || ext == ".sh" {
 					all = append(all, place)
-				} else {
-					all = append(all, place+"/*.js", place+"/*.sh")
 				}
 			}
 		}
 	}
 	return all
 }
-
-func isOtherScript(f File) bool { return !syntax.ConfiguresReplicaSet(text.Decode(f.Data)) }
 
 // replicaSet returns the members of the replica set, and the setting that lists them.
 func (c *conversion) replicaSet() (members []member, list source.Setting) {

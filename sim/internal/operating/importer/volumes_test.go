@@ -160,3 +160,32 @@ func BenchmarkMountedFiles(b *testing.B) {
 	b.ReportMetric(many.Seconds()/few.Seconds(), "ratio")
 	b.ReportMetric(many.Seconds()/float64(b.N), "cpu-s/200-files")
 }
+
+func TestMongoDB_ReadsTheShellScriptOfAJob(t *testing.T) {
+	checkReplicaSet(t, mongod()+"  b: {image: mongo, entrypoint: [bash, /s/rs.sh], volumes: [./s:/s]}\n"+
+		"-- s/rs.sh --\n#!/bin/sh\nmongosh --host a <<EOF\n"+initiate+"EOF", initiated, 2)
+}
+
+func TestMongoDB_IgnoresTheScriptOfAnotherShard(t *testing.T) {
+	c, err := follow(mongod("./s:/s") + "-- s/a.js --\n" + initiate + "-- s/b.js --\n" +
+		strings.NewReplacer("rs0", "rs1", "5000", "2000").Replace(initiate))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := describe(c); got != initiated {
+		t.Errorf("got %s, want %s", got, initiated)
+	}
+}
+
+func TestMounts_SubPathAndVariables(t *testing.T) {
+	checkMounts(t, map[string]mountCase{
+		"subPath of a hostPath": {want: "error /srv/example/consul/config missing",
+			text: podWith(consulAgent, "{name: a, mountPath: /consul/config, subPath: config}",
+				"{name: a, hostPath: {path: /srv/example/consul}}") + "-- consul/config/a.json --\n" + fastConsul},
+		"variable in working_dir": {want: "1s..2s", text: service("consul", "agent -config-dir=.", "./conf:/app") +
+			"    working_dir: ${APP:-/app}\n-- conf/a.json --\n" + fastConsul},
+		"Secret and CONSUL_LOCAL_CONFIG": {want: "1s..2s", assumed: "Secret gossip",
+			text: podWith(consulAgent+", env: [{name: CONSUL_LOCAL_CONFIG, value: '"+strings.TrimSpace(fastConsul)+"'}]",
+				"{name: a, mountPath: /consul/config/gossip.json}", "{name: a, secret: {secretName: gossip}}")},
+	})
+}
