@@ -382,3 +382,23 @@ guest.settings.bug = %q`
 		}
 	}
 }
+
+// TestBlackBox_FaultBetweenRequestsIsAnOutage stops the primary, which nothing replaces, for 2s.
+func TestBlackBox_FaultBetweenRequestsIsAnOutage(t *testing.T) {
+	s, err := scenario.Parse("gap.toml", []byte(`protocol = "mute-primary"
+num_nodes = 3
+fault = [{at = "1s", do = "pause", node = "n1", for = "2s"}]
+expect.max_unavailable = "1s"
+workload = {route = "discover", retry = "off", script = [
+	{at = "500ms", client = "c1", put = "a", value = "1", via = "n1"},
+	{at = "5s", client = "c1", put = "b", value = "2", via = "n1"},
+]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := new(lab.Lab).Run(s, 1, nil)
+	isHidden := slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == "hidden outage" })
+	if r.Status != lab.Undecided || !isHidden {
+		t.Errorf("got %v with %v, want a hidden outage", r.Status, r.Caveats)
+	}
+}
