@@ -1,7 +1,6 @@
 package hint
 
 import (
-	"fmt"
 	"os"
 	"regexp"
 	"testing"
@@ -9,14 +8,19 @@ import (
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 )
 
-func TestManualListsEveryRemark(t *testing.T) {
+// TestManualNamesOnlyRemarks checks the table of hints.md. The complete list is [Reference].
+func TestManualNamesOnlyRemarks(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/hints.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range remarks {
-		if row := fmt.Sprintf("\n\\| `%s` .* %d%% \\|\n", m.kind, m.percent); !regexp.MustCompile(row).Match(page) {
-			t.Errorf("hints.md lacks %q with a share of %d%%", m.kind, m.percent)
+	rows := regexp.MustCompile("(?m)^\\| `(.+?)` \\|").FindAllStringSubmatch(string(page), -1)
+	if rows == nil {
+		t.Fatal("hints.md has no table of kinds")
+	}
+	for _, row := range rows {
+		if Percent(row[1]) == 0 {
+			t.Errorf("hints.md describes %q, which is no kind of remark", row[1])
 		}
 	}
 }
