@@ -289,7 +289,8 @@ func (s *subject) asksAfterFourHeartbeats(request string) {
 func TestFollowerReads_DeferredReadsSurviveLostRequests(t *testing.T) {
 	const shared = "n1->n2 ReadIndex term=1 incarnation=2 read=4"
 	s := deferringFollower(t)
-	s.asksAfterFourHeartbeats(shared)
+	s.receives(heartbeatOfN2)
+	s.owes("n1->n2 AppendEntriesResponse term=1 prev=1 accepted match=1:1", shared)
 	s.asksAfterFourHeartbeats(shared)
 	s.readsAndDefers() // a repeated request opens no window
 	s.receives("n2->n1 ReadIndexResponse term=1 incarnation=2 read=4 commit=1")
