@@ -2,6 +2,8 @@ package watchdog
 
 import (
 	"fmt"
+	"iter"
+	"maps"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -67,6 +69,41 @@ func callLoopFromLoop(p *callPath) {
 	}
 }
 
+func panicInLoopOverSlice(p *callPath) {
+	for range slices.Values([]int{1}) {
+		panic(p.here())
+	}
+}
+
+func panicInLoopOverMap(p *callPath) {
+	for range maps.Keys(map[int]int{1: 1}) {
+		panic(p.here())
+	}
+}
+
+func callLiteralFromLoop(p *callPath) {
+	for range threeServers.All() {
+		f := func(p *callPath) { panic(p.here()) }
+		f(p.here())
+	}
+}
+
+func odd(s raft.ServerSet) iter.Seq[raft.ServerID] {
+	return func(yield func(raft.ServerID) bool) {
+		for id := range s.All() {
+			if id%2 == 1 && !yield(id) {
+				return
+			}
+		}
+	}
+}
+
+func panicInLoopOverAdapter(p *callPath) {
+	for range odd(threeServers) {
+		panic(p.here())
+	}
+}
+
 // step is the outermost function of the protocol.
 func step(f func(*callPath), p *callPath) { f(p.here()) }
 
@@ -94,6 +131,10 @@ func TestPanicLocation(t *testing.T) {
 		"after an inner loop":      panicAfterInnerLoop,
 		"a call from a loop":       callFromLoop,
 		"loops in several callers": callLoopFromLoop,
+		"a slice":                  panicInLoopOverSlice,
+		"a map":                    panicInLoopOverMap,
+		"a literal":                callLiteralFromLoop,
+		"an adapter":               panicInLoopOverAdapter,
 	} {
 		var p callPath
 		fromFrames, fromTraceback := locatePanic(f, &p)
