@@ -38,7 +38,7 @@ func repeatFaults(r *toml.Reader, root *toml.Node) {
 			r.Reject(n, `the fault needs a fixed time to start from, such as at = "1s"`)
 		case f.Child("as") != nil:
 			r.Reject(n, `a fault that repeats cannot have a name; remove "as"`)
-		case len(f.Parent.Children)+int(min((end-at)/every, fault.DrawnMax)) > fault.DrawnMax:
+		case len(f.Parent.Children)+int(min((end-at-1)/every, fault.DrawnMax)) > fault.DrawnMax:
 			r.Reject(n, "the scenario would have over %d faults", fault.DrawnMax)
 		default:
 			for at += every; at < end; at += every {
