@@ -12,7 +12,8 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// TestLongRun_PrintsACommandThatWorks follows the advice on a page, and expects the next part of the same run.
+// TestLongRun_PrintsACommandThatWorks follows the advice on a page in the directory of that page, and
+// expects the next part of the same run.
 func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 	deeptest.Only(t, "it builds sim, and the runs are long")
 	if _, err := exec.LookPath("sh"); err != nil {
@@ -45,16 +46,21 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 	advice := regexp.MustCompile(`Showing events (\d+ to \d+) .*run: (sim [^<]*)`)
 	hash := regexp.MustCompile(`trace hash +[0-9a-f]{16}`)
 	caveats := regexp.MustCompile(`<p id="exempt">[^<]*`)
-	for page, command := range map[string]string{
-		"saved/index.html": `sim run 'long run.toml' -seed 7 -q -out saved`,
-		"first.html":       `sim export html 'long run.toml@7' -set 'workload.keys=["a", "b"]' -o first.html`,
+	if err := os.Mkdir(filepath.Join(dir, "other"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ in, command, page string }{
+		{".", `sim run 'long run.toml' -seed 7 -q -out saved`, "saved/index.html"},
+		{".", `sim export html 'long run.toml@7' -set 'workload.keys=["a", "b"]' -o other/a.html`, "other/a.html"},
+		{"saved", `sim export html . -o ../b.html`, "../b.html"},
 	} {
-		first := write(".", command, page)
+		command, page := c.command, c.page
+		first := write(c.in, command, page)
 		m := advice.FindStringSubmatch(first)
 		if m == nil {
 			t.Fatalf("%s: the page has no advice", command)
 		}
-		next := write(filepath.Dir(page), m[2], m[2][strings.LastIndex(m[2], " ")+1:])
+		next := write(filepath.Join(c.in, filepath.Dir(page)), m[2], m[2][strings.LastIndex(m[2], " ")+1:])
 		if want := hash.FindString(first); want == "" || hash.FindString(next) != want ||
 			strings.Contains(next, "Showing events "+m[1]+" ") {
 			t.Errorf("%s: want another part of the run with %q", m[2], want)
@@ -62,6 +68,6 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 		if got, want := caveats.FindString(next), caveats.FindString(first); got != want {
 			t.Errorf("%s: the part has the caveats %q, want %q", m[2], got, want)
 		}
-		write(".", command, page) // the part must not keep -out from overwriting the run
+		write(c.in, command, page) // the part must not keep -out from overwriting the run
 	}
 }

@@ -2,9 +2,12 @@ package page_test
 
 import (
 	"bytes"
+	"fmt"
 	"html"
 	"math"
 	"os"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,6 +15,7 @@ import (
 	"raftkv/sim/internal/apps/viewer/page"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/scenario"
 )
 
@@ -21,10 +25,14 @@ func TestChartsOfPoolsAgreeWithVerdict(t *testing.T) {
 	if rows := bytes.Count(latency.CSV, []byte(",answered,")); rows != r.Numbers.Answered {
 		t.Errorf("the chart has %d completed requests, want %d", rows, r.Numbers.Answered)
 	}
-	for _, want := range []string{"p99 " + vocabulary.Duration(r.Numbers.Latency.P99), "pool bulk"} {
-		if !bytes.Contains(latency.SVG, []byte(want)) {
-			t.Errorf("the chart lacks %q", want)
-		}
+	if !bytes.Contains(latency.SVG, []byte("pool bulk")) {
+		t.Error("the chart does not name the pool bulk")
+	}
+	all := p.Charts()
+	distribution := all[slices.IndexFunc(all, func(c chart.Picture) bool { return c.Name == "distribution" })]
+	want := fmt.Sprintf(`(?m)^99(\.0)?,%.3f$`, float64(r.Numbers.Latency.P99)/1e6)
+	if !regexp.MustCompile(want).Match(distribution.CSV) {
+		t.Errorf("the distribution has no row that matches %s:\n%s", want, distribution.CSV)
 	}
 }
 
