@@ -1,6 +1,7 @@
 package play_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -15,6 +16,7 @@ type fact struct {
 	Term, Index             int
 	EntryTerm               int `json:"entry_term"`
 	Client, Operation       int
+	At                      int64 `json:"at_ns"`
 }
 
 // A trace is the records of a run, without those of messages, timers, and disks.
@@ -160,44 +162,50 @@ func (t trace) readsAreCurrent() bool {
 	return true
 }
 
+// hasTwoLeaders reports whether some time passes in which two servers are running as leaders.
 func (t trace) hasTwoLeaders() (found bool) {
-	t.replay(func(f fact, c cluster) {
-		for name, n := range c {
-			found = found || f.Kind == "became_leader" && name != f.Server && n.role == "became_leader"
+	check := func(c cluster) {
+		leaders := 0
+		for _, n := range c {
+			if n.role == "became_leader" && !n.isPaused {
+				leaders++
+			}
 		}
-	})
+		found = found || leaders > 1
+	}
+	var now int64
+	check(t.replay(func(f fact, c cluster) {
+		if f.At > now {
+			check(c)
+		}
+		now = f.At
+	}))
 	return found
 }
 
-// splitsVote reports whether a term has several candidates and no leader, so that another election follows.
-func (t trace) splitsVote() bool {
-	candidates := map[int]int{}
-	for _, f := range t.of("became_candidate") {
-		candidates[f.Term]++
-	}
-	for term, count := range candidates {
-		if count > 1 && len(t.leadersOf(term)) == 0 && candidates[term+1] > 0 {
-			return true
-		}
-	}
-	return false
-}
-
-// deposesHealthyLeader reports whether a leader steps down for a later term, although it was healthy
-// when that term began and still is.
+// deposesHealthyLeader reports whether a leader steps down for a later term, although it has been
+// healthy ever since the timeout that led to the first election of that term.
 func (t trace) deposesHealthyLeader() (found bool) {
-	healthyAtStart := map[int][]string{} // by term
+	// Positions in the trace: of each server's latest timeout, of the timeout that led to each term,
+	// and of the last record before which each server was not a healthy leader.
+	timeout, cause, unhealthy, position := map[string]int{}, map[int]int{}, map[string]int{}, 0
 	t.replay(func(f fact, c cluster) {
-		if f.Kind == "became_candidate" && healthyAtStart[f.Term] == nil {
-			healthyAtStart[f.Term] = []string{}
-			for name := range c {
-				if c.isHealthyLeader(name) {
-					healthyAtStart[f.Term] = append(healthyAtStart[f.Term], name)
-				}
+		position++
+		for name := range c {
+			if !c.isHealthyLeader(name) {
+				unhealthy[name] = position
 			}
 		}
-		if f.Kind == "became_follower" && slices.Contains(healthyAtStart[f.Term], f.Server) {
-			found = found || f.Term > c[f.Server].term && c.isHealthyLeader(f.Server)
+		switch f.Kind {
+		case "became_pre_candidate":
+			timeout[f.Server] = position
+		case "became_candidate":
+			if c[f.Server].role != "became_pre_candidate" {
+				timeout[f.Server] = position
+			}
+			cause[f.Term] = cmp.Or(cause[f.Term], timeout[f.Server])
+		case "became_follower":
+			found = found || f.Term > c[f.Server].term && unhealthy[f.Server] < cause[f.Term]
 		}
 	})
 	return found
