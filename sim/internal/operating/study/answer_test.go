@@ -283,3 +283,23 @@ func TestBestForASystem(t *testing.T) {
 	}
 	golden.Printf(t, "%s", r.Summary())
 }
+
+// TestUndecided_NamesOnlyPlausibleContenders has two seeds, whose intervals are too wide to exclude any cell.
+func TestUndecided_NamesOnlyPlausibleContenders(t *testing.T) {
+	for _, factor := range []float64{1.05, 15} { // how much worse the second cell is
+		s := synthetic(t, "1-2", 2, nil)
+		s.runCell = func(_ *timelimit.Lab, cell int, seed uint64) run {
+			p99 := []float64{1, factor * (0.4 + 0.4*float64(seed))}[cell] * 1e6
+			return run{
+				Status: lab.Pass, Measures: slices.Repeat([]float64{p99}, len(allMetrics)),
+				Requests: &requests{Due: 100, Answered: 100},
+			}
+		}
+		r := finish(t, s)
+		isFar, got := factor > 2, r.Summary()
+		if r.Status() != Undecided || strings.Contains(got, "too few seeds") != isFar ||
+			strings.Contains(got, " "+r.label(1)+" ") == isFar {
+			t.Errorf("a cell that is %v times as slow: got %s: %s", factor, r.Status(), got)
+		}
+	}
+}
