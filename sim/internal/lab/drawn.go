@@ -20,9 +20,6 @@ func (l *Lab) Drawn(s *scenario.Scenario, seed uint64) *scenario.Scenario {
 	ending := l.advance(s.Name, seed, Stop{})
 	drawn := *s
 	drawn.Cluster = l.world.ResolvedConfig()
-	for i := range drawn.Cluster.Faults {
-		drawn.Cluster.Faults[i].Table = 0 // its file has a table for each
-	}
 	l.endRun(ending)
 	return &drawn
 }
