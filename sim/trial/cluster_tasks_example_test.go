@@ -33,7 +33,7 @@ func lostUpdate(t *testing.T, compares bool) {
 
 func mustGet(c *trial.Cluster, me, key string) string {
 	for {
-		if value, outcome := c.Get(me, key); outcome == record.OK {
+		if value, outcome := c.Get(me, key); outcome == record.OK { // the key must exist
 			return value
 		}
 	}
