@@ -17,7 +17,7 @@ func TestRehearse_CommandsGiveTheirCells(t *testing.T) {
 		fault = [{at = "1s", do = "crash", node = "n1", for = "1s"}]`)
 	plans := []string{"maintenance"}
 	if deeptest.Full {
-		plans = append(plans, "replace-add-first", "defragment", "lying.toml")
+		plans = append(plans, "replace-add-first", "lost-majority", "defragment", "lying.toml")
 	}
 	run := func(args ...string) (code int, output string) {
 		var out strings.Builder
