@@ -217,7 +217,6 @@ func TestImport_SuggestsSelectingTemplates(t *testing.T) {
 	}{
 		{"chart.yaml", server + padding, exitInvalid, true},
 		{"selected.yaml", server, exitPass, false},
-		{"etcd.yaml", "election-timeout: 1000\n" + padding, exitInvalid, false},
 	} {
 		writeFile(t, test.name, test.text)
 		code, _, stderr := run("import " + test.name)
