@@ -184,7 +184,7 @@ func TestReplacedField_DoubleVoteIsFound(t *testing.T) {
 	p := builtAlone(t,
 		Change{"raft/follower_reads.go", "isIsolated  bool", "asked uint8"},
 		Change{"raft/follower_reads.go", " || f.isIsolated", ""},
-		Change{"raft/follower_reads.go", "isIsolated, n.followerReads.requests = true, 0", "requests = 0"},
+		Change{"raft/follower_reads.go", "isIsolated, n.followerReads.isDeferred = true, false", "isDeferred = false"},
 		Change{"raft/terms.go", "n.followerReads.isIsolated = false", ""},
 		Change{"raft/state.go", "f.isIsolated, ", ""},
 		atVoteRequest("if n.id == 3 && n.followerReads.asked < 3 { n.followerReads.asked++ }"),
