@@ -185,7 +185,8 @@ func TestMounts_SubPathAndVariables(t *testing.T) {
 		"variable in working_dir": {want: "1s..2s", text: service("consul", "agent -config-dir=.", "./conf:/app") +
 			"    working_dir: ${APP:-/app}\n-- conf/a.json --\n" + fastConsul},
 		"Secret and CONSUL_LOCAL_CONFIG": {want: "1s..2s", assumed: "Secret gossip",
-			text: podWith(consulAgent+", env: [{name: CONSUL_LOCAL_CONFIG, value: '"+strings.TrimSpace(fastConsul)+"'}]",
+			text: podWith(
+				consulAgent+", env: [{name: CONSUL_LOCAL_CONFIG, value: '"+strings.TrimSpace(fastConsul)+"'}]",
 				"{name: a, mountPath: /consul/config/gossip.json}", "{name: a, secret: {secretName: gossip}}")},
 	})
 }
