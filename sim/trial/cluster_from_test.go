@@ -72,7 +72,7 @@ func TestFrom_BuiltInScenariosReplayOrAreRefused(t *testing.T) {
 				return len(r.Unmet) == 1 && strings.Contains(r.Unmet[0], "request_key_missing at most 0")
 			}
 			if _, r := getAndFinish(t, f, s); r.Status != lab.Pass && !isOwn(&r) {
-				t.Errorf("got %v %q, want a pass", r.Status, r.Unmet)
+				t.Errorf("got %v %q %v, want a pass", r.Status, r.Unmet, r.Caveats)
 			}
 		})
 	}
