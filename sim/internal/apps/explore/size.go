@@ -26,7 +26,7 @@ func (s *Scope) Size() uint64 {
 		return 0
 	}
 	more := 22*(s.Terms-1) + 8*s.Commands + 7*s.Crashes + 15*s.Heartbeats + 6*s.Snapshots +
-		17*s.Reads + 9*s.Transfers
+		17*s.Reads + 24*s.Transfers
 	if s.SlowDisks {
 		more += 6
 	}
