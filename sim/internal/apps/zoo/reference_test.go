@@ -72,6 +72,7 @@ func checkCell(own *Finding) string {
 func isInTime(f *Finding) bool { return f.Detected[Named] > 0 && f.CPUTime <= blindTimeMax }
 
 // stressCell formats the first seed of stress that detects a bug, and the CPU time until then.
+// It rounds a time below 0.01s up, because 0.00s would look like a missing measurement.
 func stressCell(f *Finding) string {
 	switch {
 	case f.Runs == 0:
@@ -79,7 +80,7 @@ func stressCell(f *Finding) string {
 	case !isInTime(f):
 		return "missed"
 	}
-	return fmt.Sprintf("%d, %.2fs", f.First, f.CPUTime.Seconds())
+	return fmt.Sprintf("%d, %.2fs", f.First, max(f.CPUTime.Seconds(), 0.01))
 }
 
 // propertyCell formats the median number of seeds needed to violate a safety or liveness property.
