@@ -66,6 +66,32 @@ fault = [{at = "0s", do = "add_node", learner = true}, {at = "1us", do = "isolat
 	}
 }
 
+// TestDownServer_EndsWhereItsDiskIsReadable damages the disk of a server that is already down.
+func TestDownServer_EndsWhereItsDiskIsReadable(t *testing.T) {
+	s := parse(t, "rot", `
+num_nodes = 3
+duration = "3s"
+fault = [{at = "300ms", do = "crash", node = "n3", for = "2s"}, {at = "500ms", do = "rot", node = "n3"}]`)
+	shortened := 0
+	for seed := range uint64(20) {
+		before := new(lab.Lab).RunUntil(s, seed, after(400), nil).World.Servers[2]
+		got := new(lab.Lab).RunUntil(s, seed, after(1000), nil).World.Servers[2]
+		var want inspect.Position
+		if n := len(got.Log); n > 0 {
+			want = inspect.Position{Index: got.Log[n-1].Index, Term: got.Log[n-1].Term}
+		}
+		if got.Last != want || got.Disk.Last != want {
+			t.Errorf("seed %d: last is %v and durable is %v, want %v", seed, got.Last, got.Disk.Last, want)
+		}
+		if want.Index < before.Last.Index {
+			shortened++
+		}
+	}
+	if shortened == 0 {
+		t.Error("the damage shortened no log")
+	}
+}
+
 // TestAStateIsBounded checks the size of a State of 63 servers with long logs, large stores, and
 // many messages.
 func TestAStateIsBounded(t *testing.T) {
