@@ -14,8 +14,8 @@ import (
 )
 
 // MissedAt returns where a run of s has missed an expectation: at a scripted request, too little
-// fault tolerance, a stale read, no leader, an event too many, most of what counts against a limit,
-// its longest wait, or else its end. It returns zero if r has a violation, or misses nothing.
+// fault tolerance, a stale read, a leaderless period, an event too many, most of what exceeds a
+// limit, its longest wait, or else its end. It returns zero if r has a violation or misses nothing.
 func MissedAt(s *scenario.Scenario, r *Result) Stop {
 	if r.Status != Unmet || r.Violation != nil {
 		return Stop{}
