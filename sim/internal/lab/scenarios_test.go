@@ -100,9 +100,13 @@ func TestScenario_SplitVote(t *testing.T) {
 }
 
 // TestScenario_SplitBrain checks that each isolated leader stays leader but commits nothing, while
-// the others elect a new one. The old leader must step down when the partition heals.
+// the others elect a new one. The old leader must step down when the partition heals. Each partition
+// may cost each of the three clients one request.
 func TestScenario_SplitBrain(t *testing.T) {
-	shows(t, "split-brain", func(all recordedRun, _ *Result) string {
+	shows(t, "split-brain", func(all recordedRun, r *Result) string {
+		if lost := r.Ops.Total - r.Ops.Answered(); lost > 3*3 {
+			return fmt.Sprintf("%d requests did not complete, want at most 9", lost)
+		}
 		for number := uint64(1); number <= 3; number++ {
 			begins := all.began(number)
 			old := all[begins].Server
