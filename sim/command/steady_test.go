@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -52,6 +53,91 @@ func TestHiddenOutage_RemedyGivesAVerdict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			file := name + ".toml"
 			expectCodes(t, verdictStep{exitViolation, "run -q -seed 1 " + file + followHint(t, file)})
+		})
+	}
+}
+
+// TestSteadyRequests_EveryReader runs a failover of 150ms to 400ms, which falls between two requests
+// unless the row says otherwise.
+func TestSteadyRequests_EveryReader(t *testing.T) {
+	const (
+		plan = threeServers + `fault = [{at = "3s", do = "restart", node = "leader", for = "2s"}]
+			workload.retry = "50ms"
+			`
+		sparse = `workload.script = [{at = "500ms", client = "c1", get = "x"}, {at = "6s", client = "c1", get = "x"}]
+			`
+		seeds = 30
+	)
+	batch := fmt.Sprintf(" s.toml -seeds 1-%d ", seeds)
+	// worstRun returns the highest exit code of a command for each seed.
+	worstRun := func(format string) func(*testing.T) (int, string) {
+		return func(*testing.T) (worst int, output string) {
+			for seed := 1; seed <= seeds; seed++ {
+				if code, stdout, stderr := typed(fmt.Sprintf(format, seed)); code > worst {
+					worst, output = code, stdout+stderr
+				}
+			}
+			return worst, output
+		}
+	}
+	inTrial := func(function string) func(*testing.T) (int, string) {
+		return func(t *testing.T) (int, string) {
+			return verdictOfTrial(t, fmt.Sprintf("%s %d s.toml", function, seeds))
+		}
+	}
+	readers := []struct {
+		name    string
+		verdict func(*testing.T) (code int, output string)
+	}{
+		{"run", worstRun("run s.toml -q -seed %[1]d -out saved/%[1]d")},
+		{"replay", worstRun("replay saved/%d -q")},
+		{"sweep", byCommand("sweep -keep 0" + batch)},
+		{"merge", func(t *testing.T) (int, string) {
+			typed("sweep -keep 0 -shard 1/2 -jsonl 1.jsonl" + batch)
+			typed("sweep -keep 0 -shard 2/2 -jsonl 2.jsonl" + batch)
+			return byCommand("merge -keep 0 1.jsonl 2.jsonl")(t)
+		}},
+		{"study", byCommand("study" + batch)},
+		{"-against", func(t *testing.T) (int, string) {
+			typed("study -o baseline.json" + batch)
+			return byCommand("study -against baseline.json" + batch)(t)
+		}},
+		{"rehearse", byCommand("rehearse" + batch)},
+		{"trial.Run", inTrial("run")},
+		{"CheckCluster", inTrial("from")},
+	}
+
+	for _, row := range []struct {
+		name, load, limit string
+		code              int
+		hidden            [2]int // the range of the number of seeds that hide a miss
+	}{
+		{"met", sparse, "2s", exitPass, [2]int{0, 0}},
+		{"missed", "", "100ms", exitViolation, [2]int{0, 0}},
+		{"hidden in every seed", sparse, "100ms", exitUndecided, [2]int{seeds, seeds}},
+		{"hidden in a few", sparse, "250ms", exitUndecided, [2]int{1, seeds / 3}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			mustWrite(t, "s.toml", plan+row.load+"expect.max_unavailable = '"+row.limit+"'")
+			typed("sweep -keep 0 -jsonl all.jsonl" + batch)
+			hidden := strings.Count(contents(t, "all.jsonl"), `"set_aside":true`)
+			if hidden < row.hidden[0] || hidden > row.hidden[1] {
+				t.Fatalf("%d seeds hide a miss, want %d to %d", hidden, row.hidden[0], row.hidden[1])
+			}
+
+			for _, reader := range readers {
+				want := row.code
+				if reader.name == "rehearse" && want == exitUndecided {
+					want = exitViolation // its table shows the outage
+				}
+				code, output := reader.verdict(t)
+				if code != want {
+					t.Errorf("%s: got exit code %d, want %d\n%.1500s", reader.name, code, want, output)
+				} else if code == exitUndecided && !mentions(output, "This load hides a miss") {
+					t.Errorf("%s: got no hint\n%.1500s", reader.name, output)
+				}
+			}
 		})
 	}
 }

@@ -19,7 +19,7 @@ func TestManualNamesOnlyRemarks(t *testing.T) {
 		t.Fatal("hints.md has no table of kinds")
 	}
 	for _, row := range rows {
-		if Percent(row[1]) == 0 {
+		if !IsRemark(row[1]) {
 			t.Errorf("hints.md describes %q, which is no kind of remark", row[1])
 		}
 	}
