@@ -26,7 +26,7 @@ const (
 	SlowDisk       Verb = faultverb.SlowDisk       // syncs take longer
 	StallDisk      Verb = faultverb.StallDisk      // no sync completes until the fault ends
 	SlowCPU        Verb = faultverb.SlowCPU        // each step of a server takes extra time
-	ClockDrift     Verb = faultverb.ClockDrift     // a server's clock runs fast or slow
+	ClockDrift     Verb = faultverb.ClockDrift     // a clock runs fast or slow
 	ClockJump      Verb = faultverb.ClockJump      // a server's clock jumps forward or backward
 	TransferLeader Verb = faultverb.TransferLeader // the leader is asked to transfer leadership
 	AddNode        Verb = faultverb.AddNode        // a server joins the cluster

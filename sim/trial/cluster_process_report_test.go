@@ -68,6 +68,13 @@ var userProcesses = map[string]func(*testing.T){
 		time.Sleep(10 * ms)
 		conn.Write(ctx, "x", "too late")
 	}),
+	"pause with unfamiliar timers": func(t *testing.T) {
+		trial.RefuseTimers(t)
+		c := threeServers(t)
+		longestSleep(c)
+		c.Fault(`do = "pause", node = "c1", for = "1s"`)
+		c.Advance(2 * time.Second)
+	},
 	"panic in main": withProcess(func(context.Context, *rapid.T, *trial.Conn) { writeToNilMap(nil) }),
 	"Fatal in main": withProcess(func(_ context.Context, t *rapid.T, _ *trial.Conn) { t.Fatal("planted") }),
 	"panic as a test ends": func(t *testing.T) {
@@ -194,6 +201,8 @@ func TestProcess_Reports(t *testing.T) {
 		"process of a server":  {`Process("n1"): `},
 		"second process":       {`Process("c1"): the client already has a process`},
 		"SyncTest":             {"SyncTest"},
+
+		"pause with unfamiliar timers": {"cannot pause a process", "upgrade raftkv"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

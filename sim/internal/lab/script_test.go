@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
 
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/testutil/deeptest"
@@ -119,5 +122,30 @@ func TestDuplicatesWithoutSessionsWarn(t *testing.T) {
 				t.Errorf("%s, sessions = %s: got %v, want %d warnings", duplicates, sessions, got, want)
 			}
 		}
+	}
+}
+
+// A write takes 40ms. The first is abandoned after 5ms, and takes effect all the same.
+func TestScript_TimeoutAbandonsARequest(t *testing.T) {
+	s, err := scenario.Parse("timeout.toml", []byte(`num_nodes = 3
+		network = {latency = "10ms", fifo = true}
+		workload.script = [
+			{at = "1s", client = "c1", write = "x", value = "1", timeout = "5ms"},
+			{at = "1s", client = "c1", get = "x", expect_value = "1", timeout = "1s"},
+		]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var ends []record.Record
+	r := new(Lab).Run(s, 1, func(r *record.Record) {
+		if r.Kind == record.Returned {
+			ends = append(ends, *r)
+		}
+	})
+	if r.Status != Pass || len(ends) != 2 {
+		t.Fatalf("got %v after %d requests, want a pass after 2", r.Status, len(ends))
+	}
+	if at := ends[0].At.Sub(0); at != 1005*vtime.Millisecond || ends[0].Outcome != record.Unknown {
+		t.Errorf("the write ends at %v with %v, want 1.005s and an unknown outcome", at, ends[0].Outcome)
 	}
 }

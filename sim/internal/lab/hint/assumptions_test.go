@@ -17,7 +17,7 @@ func TestAssumptionsOfADescription(t *testing.T) {
 	tolerant := assumptionsOf(new(world.Config),
 		&claims.Server{MaxDrift: random.One / 10, DiskFaults: faultverb.OfFiles})
 	for _, verb := range []record.Verb{record.ClockDrift, record.ClockJump, record.IOError} {
-		began := &record.Record{Verb: verb, Number: 1}
+		began := &record.Record{Verb: verb, Number: 1, Servers: 1 << 1}
 		if a, b := strict.brokenBy(began, faults), tolerant.brokenBy(began, faults); a == "" || b != "" {
 			t.Errorf("%v breaks %q and %q, want only an assumption of the strict description", verb, a, b)
 		}
