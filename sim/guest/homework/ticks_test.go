@@ -8,7 +8,6 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
-	internal "raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -92,9 +91,8 @@ func TestTicks_WorkInBuiltInScenarios(t *testing.T) {
 			continue // it needs a feature that the homework Raft lacks
 		}
 		supported++
-		// On the narrow links of maintenance, this Raft has no leader when the load ends.
 		r := new(lab.Lab).Run(s.Scenario, 1, nil)
-		if r.Status != lab.Pass && !(name == "maintenance" && internal.IsUntested(&r)) {
+		if r.Status != lab.Pass {
 			t.Errorf("%s: got %v, %v, %v", name, r.Status, r.Violation, r.Unmet)
 		}
 	}

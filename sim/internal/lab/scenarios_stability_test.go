@@ -356,3 +356,13 @@ func TestChaos_SamplesEveryOptionCombination(t *testing.T) {
 		t.Errorf("sampled inflight_max %v, want each of 1 to 16, and both ends at least 100 times", flights)
 	}
 }
+
+// The scenario's file has no ratio, because other implementations lose their leader on its links.
+func TestScenario_Maintenance(t *testing.T) {
+	shows(t, "maintenance", func(_ recordedRun, r *Result) string {
+		if 5*r.Ops.Answered() < 4*r.Ops.Total {
+			return fmt.Sprintf("%d of %d requests completed, want 80%%", r.Ops.Answered(), r.Ops.Total)
+		}
+		return ""
+	})
+}

@@ -134,7 +134,9 @@ func (w *clusterModel) canElect(stopped raft.ServerSet) bool {
 	}
 	for i, s := range w.servers {
 		id, in := raft.ServerID(i+1), w.configurations[s.configuration]
-		if !able(id) || !in.Electors().Has(id) && !s.leads {
+		// Only n1 knows that the configurations are committed.
+		wasVoter := id != 1 && s.configuration > 0 && w.configurations[s.configuration-1].Electors().Has(id)
+		if !able(id) || !in.Electors().Has(id) && !s.leads && !wasVoter {
 			continue
 		}
 		var votes raft.ServerSet

@@ -25,11 +25,12 @@ type Suite struct {
 	Cases []Case
 }
 
-// A Case is one test. It passed if Failure and Error are both nil.
+// A Case is one test. It passed if Failure, Error, and Skipped are all nil.
 type Case struct {
 	Name    string   `xml:"name,attr"`
 	Failure *Problem `xml:"failure"` // set if the test ran and failed
 	Error   *Problem `xml:"error"`   // set if the test was inconclusive
+	Skipped *Problem `xml:"skipped"` // set if the test did not run
 }
 
 // A Problem describes why a test did not pass.
@@ -72,7 +73,7 @@ func Write(w io.Writer, suites []Suite) error {
 			if c.Error != nil {
 				suite.Errors++
 			}
-			c = Case{text.Line(c.Name), c.Failure.escaped(), c.Error.escaped()}
+			c = Case{text.Line(c.Name), c.Failure.escaped(), c.Error.escaped(), c.Skipped.escaped()}
 			suite.Cases = append(suite.Cases, xmlCase{Class: suite.Name, Case: c})
 		}
 		report.Suites = append(report.Suites, suite)

@@ -3,6 +3,7 @@ package export
 import (
 	"fmt"
 	"io"
+	"math"
 
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/analysis/linearizability"
@@ -10,20 +11,19 @@ import (
 	"raftkv/sim/record"
 )
 
-// porcupineMax is the maximum number of requests in Porcupine's visualization. Later requests are
-// omitted.
+// porcupineMax is the maximum number of requests in Porcupine's visualization.
 const porcupineMax = 2000
 
 // writePorcupine writes Porcupine's HTML visualization of the client history, using the checker's
 // model of a key.
 func writePorcupine(w io.Writer, run *Run) error {
-	tail := record.NewTail(porcupineMax)
+	tail := record.NewTail(math.MaxInt)
 	requests, gap := 0, false
 	observe := func(r *record.Record) {
 		if r.Kind == record.Invoked && r.Action != record.OpenSession {
 			requests++
 		}
-		if requests <= porcupineMax && !gap {
+		if !gap {
 			tail.Observe(r)
 		}
 	}
@@ -33,6 +33,16 @@ func writePorcupine(w io.Writer, run *Run) error {
 	if requests == 0 {
 		return fmt.Errorf("%s has no history: its clients send no requests", run.Name)
 	}
-	history := linearizability.History{Model: keymodel.Standard, Requests: tail.Operations()}
-	return history.Visualize(w, requests-len(history.Requests))
+
+	shown := &linearizability.History{Model: keymodel.Standard, Requests: tail.Operations()}
+	if len(shown.Requests) > porcupineMax {
+		search := *shown // it words an explanation, which needs labels
+		search.Label = func(*record.Operation) (_, _ string) { return "", "" }
+		if failure, _ := search.FirstFailure(); failure != nil {
+			shown, _ = shown.Counterexample(failure)
+		} else {
+			shown.Requests = shown.Requests[:porcupineMax]
+		}
+	}
+	return shown.Visualize(w, requests-len(shown.Requests))
 }

@@ -1,0 +1,125 @@
+package command
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/scenario"
+)
+
+// inAdvice changes to a copy of testdata/advice. A comment in each file gives its right answer.
+func inAdvice(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("../../testdata/advice")); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+}
+
+func TestRehearse_NamesTheStepsAtRisk(t *testing.T) {
+	inAdvice(t)
+	type report struct {
+		Rows []struct {
+			Step  int
+			Cells []struct{ Outage bool }
+		}
+	}
+	for name, want := range map[string][]int{
+		"plan-two-at-once": {1}, "plan-dead-member": {1, 2}, "plan-rolling": {1, 2}, "plan-safe": nil,
+		"upgrade-by-replacement": nil,
+	} {
+		var got []int
+		for _, row := range outputOf[report](t, exitPass, "rehearse -seeds 1-2 "+name+".toml").Rows {
+			if slices.Contains(row.Cells, struct{ Outage bool }{true}) {
+				got = append(got, row.Step)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got the steps %v, want %v", name, got, want)
+		}
+	}
+	expectCodes(t,
+		verdictStep{exitViolation, "rehearse lose-two.toml -seeds 1"},
+		verdictStep{exitPass, "sweep margin-demote.toml -seeds 1-10"},
+		verdictStep{exitViolation, "sweep margin-demote-to-two.toml -seeds 1-10 -keep 0"})
+}
+
+func TestCause_GivesEachSettingItsRow(t *testing.T) {
+	inAdvice(t)
+	const required, notRequired = `  0 of 20 fail`, `  fails`
+	for name, rows := range map[string][]string{
+		"cause-latency": {`network.latency = .*` + required, `raft.pre_vote .*` + notRequired,
+			`These settings were not tested: num_nodes, duration`},
+		"cause-timeout": {`raft.election_timeout = .*` + required, `crash leader.*` + required,
+			`workload.retry .*` + notRequired},
+		"cause-retry":  {`power_loss leader.*` + required, `workload.retry .*` + notRequired},
+		"either-pause": {`The original run still fails without pause n1 n2 at 1s`},
+	} {
+		_, stdout, stderr := typed("cause -q " + name + ".toml@1")
+		for _, row := range rows {
+			if !regexp.MustCompile(`(?m)^` + row).MatchString(stdout) {
+				t.Errorf("%s: no line matches %s\n%s%s", name, row, stdout, stderr)
+			}
+		}
+		if name != "either-pause" && strings.Contains(stdout, "original run") {
+			t.Errorf("%s: got a further cause\n%s", name, stdout)
+		}
+	}
+	if _, _, stderr := typed("shrink either-pause.toml@1"); !mentions(stderr, "still fails without pause") {
+		t.Errorf("shrink names no further cause\n%s", stderr)
+	}
+}
+
+func TestShrink_KeepsTheClusterThatHasGrown(t *testing.T) {
+	inAdvice(t)
+	for name, want := range map[string]string{
+		"shrink-innocent":        "500ms 1s 1.5s 1.6s",
+		"shrink-three":           "500ms 1s 1.5s 1.52s 1.54s",
+		"shrink-new-server":      "500ms 1s 1.5s 1.6s",
+		"shrink-needless-change": "2s",
+	} {
+		_, stdout, stderr := typed("shrink " + name + ".toml@1")
+		s, err := scenario.Parse(name, []byte(stdout))
+		if err != nil {
+			t.Fatal(err, stderr)
+		}
+		var times []string
+		for _, f := range s.Cluster.Faults {
+			times = append(times, f.At.Sub(0).String())
+		}
+		if got := strings.Join(times, " "); got != want || strings.Contains(stderr, "original run") {
+			t.Errorf("%s: got faults at %s, want %s, and no further cause\n%s", name, got, want, stderr)
+		}
+	}
+}
+
+func TestStudy_TiesOnlyInTheRequestsThatFail(t *testing.T) {
+	inAdvice(t)
+	for line, want := range map[string]string{
+		"study-isolate.toml":                "150ms..300ms",
+		"study-isolate.toml -by throughput": "150ms..300ms",
+		"study-isolate.toml -by answers":    "150ms..300ms",
+		"study-pause.toml":                  "150ms..300ms",
+		"study-tie.toml":                    "1s..2s",
+	} {
+		_, stdout, stderr := typed("study -seeds 1-20 " + line)
+		if !mentions(stdout, "Recommended: raft.election_timeout="+want) {
+			t.Errorf("%s: want %s\n%s%s", line, want, stdout, stderr)
+		}
+	}
+}
+
+func TestExportPorcupine_ShowsTheFailureOfALongRun(t *testing.T) {
+	inAdvice(t)
+	_, page, stderr := typed("export porcupine late-failure.toml@1")
+	if !strings.Contains(page, "put c=c1-789: key exists") || strings.Contains(page, "c1-1:") {
+		t.Errorf("want the put that runs twice, and not the first request\n%s", stderr)
+	}
+	_, page, stderr = typed("export porcupine late-failure.toml@1 -set workload.sessions=true")
+	if n := strings.Count(page, `"Description":`); n < 2000 || n > 2001 {
+		t.Errorf("a run that passes shows %d bars, want 2,000 and a remark\n%s", n, stderr)
+	}
+}
