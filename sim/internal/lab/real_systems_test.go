@@ -313,6 +313,20 @@ fault = [{at = "2s", do = "restart", node = "leader", for = "1s"}]`
 	}
 }
 
+// TestTakeoverDelay compares each failover with the same one without the delay.
+func TestTakeoverDelay(t *testing.T) {
+	for verb, want := range map[string]vtime.Duration{
+		"'crash', node = 'leader'": vtime.Second, "'power_loss', node = 'leader'": vtime.Second, "'transfer_leader'": 0,
+	} {
+		text := steadyLoad + "fault = [{at = '1s', do = " + verb + "}]\n"
+		_, without := recordsOf(t, text, 1)
+		_, with := recordsOf(t, text+"raft.takeover_delay = '1s'", 1)
+		if got := with.Numbers.Downtime - without.Numbers.Downtime; got < want-50*ms || got > want+50*ms {
+			t.Errorf("%s: the net unavailability grows by %v, want %v", verb, got, want)
+		}
+	}
+}
+
 func TestUnmodeledStalls(t *testing.T) {
 	const stall = `{at = "2s", do = "stall_disk", for = "2s", node = `
 	for more, want := range map[string]Status{

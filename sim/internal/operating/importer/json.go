@@ -68,7 +68,7 @@ func (c *Cluster) JSON(servers int, file []byte, set []toml.Assignment) []byte {
 		Scenario: string(file),
 	}
 	if outage := int64(c.Outage); outage > 0 && !c.onlyOne {
-		r.Unavailable = new(outage + int64(c.takeover))
+		r.Unavailable = &outage
 	}
 	for i, f := range c.files {
 		r.Files = append(r.Files,

@@ -43,7 +43,7 @@ func (c *Cluster) prediction() string {
 	case c.onlyOne:
 		return subject + "until the server returns, because no other member can become leader."
 	}
-	outage := vocabulary.Duration(c.Outage + c.takeover)
+	outage := vocabulary.Duration(c.Outage)
 	return subject + fmt.Sprintf("for %s (mean of %d runs).", outage, c.Runs)
 }
 

@@ -72,7 +72,7 @@ func (c *Case) header() string {
 
 func (c *Case) cite(f *lines.Fact) string {
 	name := filepath.Base(c.in.Cluster.Log.Streams[f.Stream].File)
-	return fmt.Sprintf("%s:%d", text.Line(name), f.Line)
+	return fmt.Sprintf("%s:%d", text.Line(name), c.in.Cluster.Log.Cited(f))
 }
 
 func (c *Case) body() string {

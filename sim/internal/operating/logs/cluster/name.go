@@ -43,10 +43,11 @@ func (c *Cluster) name(log *lines.Log, d *directory) {
 		case len(log.Streams) == 1:
 			s.Name = Unnamed
 		case log.Streams[0].File == log.Streams[len(log.Streams)-1].File:
-			s.Name = fmt.Sprint("the server of line ", log.Facts[at].Line)
+			s.Name = fmt.Sprint("the server of line ", log.Cited(&log.Facts[at]))
 		default:
 			f := &log.Facts[at]
-			s.Name = fmt.Sprint("the server of ", short(log.Streams[f.Stream].File), ":", f.Line)
+			s.Name = fmt.Sprint("the server of ", short(log.Streams[f.Stream].File), ":",
+				log.Cited(f))
 		}
 	}
 }

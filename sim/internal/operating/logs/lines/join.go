@@ -2,7 +2,6 @@ package lines
 
 import (
 	"bytes"
-	"regexp"
 )
 
 // next returns the first record of text and its size including line endings.
@@ -97,19 +96,6 @@ func (r *Reader) continues(record, line, more []byte) bool {
 		return false
 	}
 	return startsRecord(record, false) && (r.isWrapped() || looksUnfinished(record, line, more))
-}
-
-// indentedField matches the start of a field of pretty-printed JSON.
-var indentedField = regexp.MustCompile(`^\s+"[^"]+" ?: `)
-
-// isDetachedTime reports whether a record is a single field of pretty-printed JSON that holds a
-// timestamp. Such a field was not joined with its object, as happens inside an array.
-func isDetachedTime(record []byte) bool {
-	if len(record) == 0 || record[0] > ' ' || !indentedField.Match(record) {
-		return false
-	}
-	at, _ := fallbackTime(bytes.Replace(record, []byte(": "), []byte(":"), 1), 0, 0)
-	return at.resolution > 0
 }
 
 // isErrorDetail reports whether a line is part of a multiline error in hclog's text format.

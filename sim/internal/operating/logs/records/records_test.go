@@ -31,7 +31,7 @@ type fixture struct {
 
 func begin() *fixture {
 	m := &fixture{}
-	m.Log = new(lines.Log)
+	m.Log = &lines.Log{Streams: make([]lines.Stream, 1)}
 	m.Start = time.Date(2026, 12, 21, 23, 59, 58, 500e6, time.UTC)
 	m.Resolution = time.Millisecond
 	m.Servers = []cluster.Server{{Name: "etcd-0", HasLog: true}, {Name: "etcd-1", HasLog: true}, {Name: "etcd-2"}}

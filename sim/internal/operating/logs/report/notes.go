@@ -28,8 +28,6 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 		add(w.say("The logs are from %s %s, but the newest tested version is %s. Lines that have "+
 			"changed since then may be missed", r.Program, r.Version, lines.Tested(r.Program)))
 	}
-	addIf(w.c.Log.PrettyPrinted, "A log is pretty-printed JSON, so times and fields may be "+
-		"missing or wrong. Write one object per line, as jq -c '.[]' does for an array")
 	if len(w.c.Log.Unparsed) > 0 {
 		add(w.unparsed())
 	}
