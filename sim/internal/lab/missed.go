@@ -13,69 +13,129 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// MissedAt returns where a run of s has missed an expectation: at a scripted request, too little
-// fault tolerance, a stale read, a leaderless period, an event too many, most of what exceeds a
-// limit, its longest wait, or else its end. It returns zero if r has a violation or misses nothing.
-func MissedAt(s *scenario.Scenario, r *Result) Stop {
+// MissedAt returns the key of the first expectation that r has missed at a place in time, and that
+// place. A total, an average, a median, and something that never happens have no such place. The
+// key is "" if r has missed only those, or has a violation.
+func MissedAt(s *scenario.Scenario, r *Result) (key string, at Stop) {
 	if r.Status != Unmet || r.Violation != nil {
-		return Stop{}
+		return "", Stop{}
 	}
-	l := Lab{world: new(world.World)}
-	at, limits, marks := r.missedAt, slices.Clone(s.Expect.AtMost), new(coverage.Watch)
-	if won := coverage.OfKind(record.BecameLeader); s.Expect.MaxLeaders != 0 {
-		limits = append(limits, scenario.MarkTimes{Mark: won, Times: uint64(s.Expect.MaxLeaders)})
-	}
-	if r.hasUnmet("expect.keeps_writes") {
-		limits = append(limits, scenario.MarkTimes{Mark: coverage.OfFault(record.ForceCluster)})
-	}
-	isOver := func(m scenario.MarkTimes) bool { return marks.Counts()[m.Mark] > m.Times }
-	marks.Reset()
-	offenseOf, offenses := l.offenses(&s.Expect, r), []vtime.Time{}
-	l.world.Reset(&s.ForSeed(r.Seed).Cluster, r.Seed, func(e *record.Record) {
-		marks.Count(e)
-		if began, ok := offenseOf(e); ok {
-			offenses = append(offenses, began)
+	f := missFinder{Lab{world: new(world.World)}, s, r}
+	for _, e := range r.UnmetExpectations {
+		if at := f.place(e.Key); at != (Stop{}) {
+			return e.Key, at
 		}
-		isLate := l.world.LongestChange() > cmp.Or(s.Expect.MaxChangeTime, never)
-		isHalfSent := r.hasUnmet("expect.max_cost.bytes") && 2*l.world.SentBytes() > r.traffic.Bytes
-		if isLate || isHalfSent || slices.ContainsFunc(limits, isOver) {
-			at = cmp.Or(at, AfterEvent(e.Event))
-		}
-	})
-	l.repeat(r, func(*record.Record) {}) // its batches would lag behind the state of the world
-	if len(offenses) > 0 {               // the median lies in any period that has most of them
-		at = cmp.Or(at, AfterInstant(offenses[len(offenses)/2]))
 	}
-	if r.hasUnmet("expect.max_unavailable") || r.unavailableText() != "" {
-		at = cmp.Or(at, AfterInstant(r.UnavailableFrom))
-	}
-	return cmp.Or(at, AfterEvent(r.Events))
+	return "", Stop{}
 }
 
-// offenses returns a function that reports whether a record counts against the first cost or ratio
-// that r has missed, and when its request or lag began. The function needs every record of l's run.
-func (l *Lab) offenses(e *scenario.Expect, r *Result) func(*record.Record) (vtime.Time, bool) {
-	m, limit := cost.Metric{}, never
-	for _, c := range slices.Backward(e.MaxCost) {
-		if r.hasUnmet("expect.max_cost." + c.Measure) {
-			m, _ = cost.Lookup(c.Measure)
-			limit = vtime.Duration(c.Most)
+// notePlace records the time at which r has missed an expectation, unless it has an earlier note.
+func (r *Result) notePlace(key string, at vtime.Time) {
+	if r.missedAt == nil {
+		r.missedAt = map[string]Stop{}
+	}
+	r.missedAt[key] = cmp.Or(r.missedAt[key], AfterInstant(at))
+}
+
+// A missFinder repeats a run to find where it has missed a limit.
+type missFinder struct {
+	Lab
+	scenario *scenario.Scenario
+	result   *Result
+}
+
+// place returns where the run has missed the expectation with the given key, or zero.
+func (f *missFinder) place(key string) Stop {
+	e := &f.scenario.Expect
+	switch key {
+	case "expect.max_unavailable":
+		return AfterInstant(f.result.UnavailableFrom)
+	case "expect.max_change_time":
+		return f.first(func(*record.Record) bool {
+			return f.world.LongestChange() > e.MaxChangeTime
+		})
+	case "expect.max_leaders":
+		return f.markTooMany(coverage.OfKind(record.BecameLeader), uint64(e.MaxLeaders))
+	case "expect.keeps_writes":
+		return f.markTooMany(coverage.OfFault(record.ForceCluster), 0)
+	case "expect.min_answered_ratio":
+		return f.slowRequest(never)
+	case "expect.max_cost.p99":
+		isP99 := func(c scenario.CostLimit) bool { return c.Measure == "p99" }
+		limit := e.MaxCost[slices.IndexFunc(e.MaxCost, isP99)]
+		return f.slowRequest(vtime.Duration(limit.Most))
+	case "expect.max_cost.catch_up":
+		return f.longestLag()
+	}
+	for _, m := range e.AtMost {
+		if key == "expect.at_most."+m.Mark.String() {
+			return f.markTooMany(m.Mark, m.Times)
 		}
 	}
-	isOnClients := m.Denom == cost.Served || m.Name == "" && r.hasUnmet("expect.min_answered_ratio")
-	meter, due := &cost.Meter{SkipsRequests: true}, map[[2]uint32]vtime.Time{}
+	return f.result.missedAt[key] // a scripted request, min_margin, or max_stale
+}
+
+// observe repeats the run. While sink processes a record, f.world is at that record's event.
+func (f *missFinder) observe(sink record.Sink) {
+	seed := f.result.Seed
+	f.world.Reset(&f.scenario.ForSeed(seed).Cluster, seed, sink)
+	f.repeat(f.result, func(*record.Record) {}) // its batches would lag behind the world
+}
+
+// first returns the event of the first record for which isMiss holds.
+func (f *missFinder) first(isMiss func(*record.Record) bool) (at Stop) {
+	f.observe(func(r *record.Record) {
+		if isMiss(r) {
+			at = cmp.Or(at, AfterEvent(r.Event))
+		}
+	})
+	return at
+}
+
+// markTooMany returns where a coverage point occurs once more than it may.
+func (f *missFinder) markTooMany(mark coverage.Mark, most uint64) Stop {
+	var marks coverage.Watch
+	marks.Reset()
+	return f.first(func(r *record.Record) bool {
+		marks.Count(r)
+		return marks.Counts()[mark] > most
+	})
+}
+
+// longestLag returns when the member that took longest to catch up fell behind.
+func (f *missFinder) longestLag() (at Stop) {
+	meter := cost.Meter{SkipsRequests: true}
 	meter.Reset()
-	return func(x *record.Record) (vtime.Time, bool) {
-		n, request := meter.SoFar(m.Numer), [2]uint32{x.Client, x.Operation}
-		meter.Observe(x)
-		switch {
-		case x.Kind == record.Invoked:
-			due[request] = metrics.DueAt(x)
-		case isOnClients && x.Kind == record.Returned && !l.world.IsBackground(x.Client):
-			return due[request], !x.Outcome.Answered() || x.At.Sub(due[request]) > limit
-		case m.Denom == cost.Followed:
-			return x.At.Add(-meter.OpenLag()), meter.OpenLag() > limit
+	var longest vtime.Duration
+	f.observe(func(r *record.Record) {
+		meter.Observe(r)
+		if lag := meter.OpenLag(); lag > longest {
+			longest = lag
+			at = AfterInstant(r.At.Add(-lag))
 		}
-		return x.At, meter.SoFar(m.Numer) > n && (m.Denom != cost.Runs || n >= int64(limit)/1000)
+	})
+	return at
+}
+
+// slowRequest returns when a request was due that took longer than limit, or got no response. It
+// chooses the median one, which lies in any period that has most of them.
+func (f *missFinder) slowRequest(limit vtime.Duration) Stop {
+	due := map[[2]uint32]vtime.Time{}
+	var slow []vtime.Time
+	f.observe(func(r *record.Record) {
+		request := [2]uint32{r.Client, r.Operation}
+		if r.Kind == record.Invoked {
+			due[request] = metrics.DueAt(r)
+		}
+		if r.Kind != record.Returned || f.world.IsBackground(r.Client) {
+			return
+		}
+		if !r.Outcome.Answered() || r.At.Sub(due[request]) > limit {
+			slow = append(slow, due[request])
+		}
+	})
+	if len(slow) == 0 {
+		return Stop{}
 	}
+	return AfterInstant(slow[len(slow)/2])
 }

@@ -16,7 +16,7 @@ type missedCase struct {
 	settings   string
 	harmless   string // faults before the cause; by default, a follower restarts
 	cause      string // faults
-	from, to   int    // where the run misses the expectation, in milliseconds
+	from, to   int    // where the run misses the expectation, in milliseconds; 0 for nowhere
 }
 
 const (
@@ -25,22 +25,15 @@ const (
 	newLeader  = `{at = "1s", do = "crash", node = "leader", for = "100ms"}`
 	longOutage = `{at = "7s", do = "crash", nodes = ["n1", "n2", "n3"], for = "1s"}`
 	twoLeaders = `{at = "7s", do = "crash", node = "leader", for = "100ms"}`
-
-	// writeBurst has cheap reads throughout, and writes from 7s to 8s.
-	writeBurst = `raft.reads = "lease"
-		workload = {stop = "end", think_time = "20ms", mix = {get = 1}, pool = [
-			{name = "writers", num_clients = 5, mix = {put = 1}, start = "7s", stop = "8s", value_size = 20_000}]}
-		`
 )
 
 var missedCases = []missedCase{
-	// Something that never happens has no place, so these are missed at the longest wait.
-	{"result", `"fail"`, lightLoad, "", longOutage, 6950, 7050},
-	{"check", `"election_safety"`, mustFail, "", longOutage, 6950, 7050},
-	{"assertion", `"a"`, mustFail + `expect.check = "assertion"`, "", longOutage, 6950, 7050},
-	{"min_leaders", "9", lightLoad, "", longOutage, 6950, 7050},
-	{"at_least", "{paused = 1}", lightLoad, "", longOutage, 6950, 7050},
-	{"min_leaders", "9", "num_clients = 0", "", "", 10_000, 20_000}, // no client waits
+	// Something that never happens has no place.
+	{"result", `"fail"`, lightLoad, "", longOutage, 0, 0},
+	{"check", `"election_safety"`, mustFail, "", longOutage, 0, 0},
+	{"assertion", `"a"`, mustFail + `expect.check = "assertion"`, "", longOutage, 0, 0},
+	{"min_leaders", "9", lightLoad, "", longOutage, 0, 0},
+	{"at_least", "{paused = 1}", lightLoad, "", longOutage, 0, 0},
 
 	{"min_answered_ratio", "0.99", `workload = {stop = "end", think_time = "20ms", timeout = "50ms"}`,
 		`{at = "1s", do = "pause", node = "leader", for = "60ms"}`,
@@ -58,32 +51,24 @@ var missedCases = []missedCase{
 		{at = "6800ms", do = "crash", nodes = ["n1", "n2"]},
 		{at = "7s", do = "force_new_cluster", node = "n3"}`, 7000, 7000},
 
-	{"max_cost.p50", `"30ms"`, `workload = {stop = "end", think_time = "500ms", pool = [
-		{name = "late", num_clients = 30, think_time = "20ms", start = "7s", stop = "8s"}]}`, newLeader,
-		`{at = "7s", do = "slow_link", node = "leader", by = "20ms", for = "1s"}`, 7000, 8000},
 	{"max_cost.p99", `"50ms"`, lightLoad, newLeader,
 		`{at = "7s", do = "slow_link", node = "leader", by = "20ms", for = "1s"}`, 7000, 8000},
-	{"max_cost.lag", `"60ms"`, writeBurst, "",
-		`{at = "7s", do = "slow_link", node = "leader", by = "60ms", for = "1s"}`, 7000, 8100},
-	{"max_cost.catch_up", `"700ms"`, lightLoad, "", `{at = "7s", do = "crash", node = "n3", for = "1s"}`, 6950, 7100},
-	{"max_cost.messages", "2", strings.Replace(writeBurst, "num_clients = 5", "num_clients = 40", 1) +
-		"raft.batch_max = 1", "", "", 7000, 8100},
-	{"max_cost.bytes", "1000", writeBurst, newLeader, "", 7000, 8100},
-	{"max_cost.resent", "0.05", lightLoad, "",
-		`{at = "7s", do = "loss", node = "leader", rate = 0.3}`, 7000, 10_000},
+	{"max_cost.catch_up", `"700ms"`, lightLoad, `{at = "1s", do = "crash", node = "n2", for = "800ms"}`,
+		`{at = "7s", do = "crash", node = "n3", for = "1s"}`, 6950, 7100},
+
+	// Neither has a total, an average, or a median.
+	{"max_cost.p50", `"1ms"`, lightLoad, "", longOutage, 0, 0},
+	{"max_cost.lag", `"1us"`, lightLoad, "", longOutage, 0, 0},
+	{"max_cost.messages", "2", lightLoad, "", longOutage, 0, 0},
+	{"max_cost.bytes", "10", lightLoad, "", longOutage, 0, 0},
+	{"max_cost.resent", "0.05", lightLoad, "", `{at = "7s", do = "loss", node = "leader", rate = 0.3}`, 0, 0},
 	{"max_cost.snapshots", "1", lightLoad + "raft.snapshot_every = 20\nraft.trailing_entries = 0",
-		`{at = "1s", do = "crash", node = "n3", for = "1s"}`,
-		`{at = "7s", do = "crash", node = "n3", for = "1s"}`, 7000, 8200},
-	{"max_cost.elections", "2", lightLoad, newLeader, twoLeaders, 7100, 7500},
-	{"max_cost.leaderless", `"700ms"`, lightLoad, newLeader, longOutage, 7000, 7000},
-	{"max_cost.leaderless", `"700ms"`, "num_clients = 0", newLeader, longOutage, 7000, 7000},
-	{"max_cost.leaderless", `"700ms"`, lightLoad, `{at = "1s", do = "stall_store", nodes = ["n1"], for = "3s"}`,
-		longOutage, 7000, 7000},
-	{"max_cost.leaderless", `"700ms"`, "num_clients = 0", newLeader,
-		`{at = "7s", do = "crash", nodes = ["n1", "n2", "n3"]}`, 7000, 7000},
-	{"max_cost.writes", "0.01", writeBurst, newLeader, "", 7000, 8100},
-	{"max_cost.syncs", "0.01", writeBurst, newLeader, "", 7000, 8100},
-	{"max_cost.entries", "0.05", writeBurst, newLeader, "", 7000, 8100},
+		`{at = "1s", do = "crash", node = "n3", for = "1s"}`, `{at = "7s", do = "crash", node = "n3", for = "1s"}`, 0, 0},
+	{"max_cost.elections", "2", lightLoad, newLeader, twoLeaders, 0, 0},
+	{"max_cost.leaderless", `"700ms"`, lightLoad, newLeader, longOutage, 0, 0},
+	{"max_cost.writes", "0.01", lightLoad, "", longOutage, 0, 0},
+	{"max_cost.syncs", "0.01", lightLoad, "", longOutage, 0, 0},
+	{"max_cost.entries", "0.05", lightLoad, "", longOutage, 0, 0},
 }
 
 const stalledChange = `{at = "6900ms", do = "stall_disk", nodes = ["n1", "n2", "n3"], for = "1100ms"},
@@ -102,8 +87,18 @@ func TestMissedAt_IsAtTheCause(t *testing.T) {
 			if r.Status != Unmet || len(u) != 1 || !strings.HasPrefix(u[0].Key, "expect."+m.key) {
 				t.Fatalf("got %v with %q, want only this expectation to be unmet", r.Status, r.Unmet)
 			}
+			key, at := MissedAt(s, &r)
+			if m.to == 0 {
+				if key != "" || at != (Stop{}) {
+					t.Errorf("%s: got the place %v for %q, want none", r.Unmet[0], at, key)
+				}
+				return
+			}
+			if key != u[0].Key {
+				t.Errorf("got the key %q, want %q", key, u[0].Key)
+			}
 			var l Lab
-			l.RunUntil(s, 1, MissedAt(s, &r), nil)
+			l.RunUntil(s, 1, at, nil)
 			got := int(l.world.Now().Sub(0) / vtime.Millisecond)
 			if got < m.from || got > m.to {
 				t.Errorf("%s: missed at %dms, want %d to %d", r.Unmet[0], got, m.from, m.to)

@@ -43,7 +43,7 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 		}
 		return html.UnescapeString(string(data))
 	}
-	advice := regexp.MustCompile(`Showing events (\d+ to \d+) .*run: (sim [^<]*)`)
+	advice := regexp.MustCompile(`Showing only .* \(events (\d+ to \d+)\).*run: (sim [^<]*)`)
 	hash := regexp.MustCompile(`trace hash +[0-9a-f]{16}`)
 	caveats := regexp.MustCompile(`<p id="exempt">[^<]*`)
 	if err := os.Mkdir(filepath.Join(dir, "other"), 0o700); err != nil {
@@ -62,7 +62,7 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 		}
 		next := write(filepath.Join(c.in, filepath.Dir(page)), m[2], m[2][strings.LastIndex(m[2], " ")+1:])
 		if want := hash.FindString(first); want == "" || hash.FindString(next) != want ||
-			strings.Contains(next, "Showing events "+m[1]+" ") {
+			strings.Contains(next, "(events "+m[1]+")") {
 			t.Errorf("%s: want another part of the run with %q", m[2], want)
 		}
 		if got, want := caveats.FindString(next), caveats.FindString(first); got != want {

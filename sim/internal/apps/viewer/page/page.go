@@ -27,7 +27,7 @@ type Page struct {
 	scenario     *scenario.Scenario
 	result       *lab.Result
 	initialEvent uint64 // 0 lets the page's script choose
-	missedEvent  uint64 // where the run has missed an expectation, if the page opens there
+	missedKey    string // the expectation that the run has missed at initialEvent, or ""
 
 	view            *view.View
 	trace, timeline gzipBuffer
@@ -40,9 +40,10 @@ type Page struct {
 // expectation, the first fault, or the start of the run, in that order of preference.
 func New(s *scenario.Scenario, result *lab.Result, event uint64) *Page {
 	p := &Page{scenario: s, result: result, initialEvent: event}
-	if missed := lab.MissedAt(s, result); event == 0 && missed != (lab.Stop{}) {
-		event = new(lab.Lab).RunUntil(s, result.Seed, missed, nil).World.Event
-		p.initialEvent, p.missedEvent = event, event
+	if key, at := lab.MissedAt(s, result); event == 0 && key != "" {
+		event = new(lab.Lab).RunUntil(s, result.Seed, at, nil).World.Event
+		p.initialEvent = event
+		p.missedKey = key
 	}
 	// A saved run's directory must have no other files.
 	p.Source = view.Source{
@@ -78,7 +79,7 @@ func (p *Page) Write(w io.Writer) error {
 	var progress gzipBuffer
 	fmt.Fprintf(progress.begin(), "%s\n", p.view.Progress(p.scenario))
 	page := templateData{
-		Heading: p.view.Heading(p.Source), Opens: p.initialEvent, Missed: p.missedEvent,
+		Heading: p.view.Heading(p.Source), Opens: p.initialEvent, Missed: p.missedKey,
 		Pools: lab.PoolSummaries(p.result), Unavailable: lab.Unavailability(p.result),
 		TOML:   string(p.scenario.Seeded(p.result.Seed).Record(scenario.Saved{})),
 		Result: template.JS(p.result.JSON(0)), Around: template.JS(around),
@@ -97,7 +98,7 @@ func (p *Page) Write(w io.Writer) error {
 type templateData struct {
 	view.Heading
 	Opens       uint64 // initial event; 0 lets the page's script choose
-	Missed      uint64 // the event to which the unmet expectation links, or 0
+	Missed      string // the key of the expectation that the run misses at Opens, or ""
 	TOML        string
 	Unavailable string
 	Pools       []text.Labeled

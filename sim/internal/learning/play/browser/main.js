@@ -143,6 +143,7 @@ class Play extends Page {
     this.draft = draft && !answer?.heading ? { ...draft, isStopped: !answer } : undefined;
     if (!answer?.heading && !logs.length) this.remember();
     document.body.classList.toggle("stale", !answer?.heading && !answer?.told);
+    if (!answer?.heading) this.lessons.hideFeedback();
     if (!answer) return showStatus("stopped", "Stopped. ", this.resume);
     this.editor.tell(answer.mistakes);
     this.editor.warn(answer.warnings ?? []);

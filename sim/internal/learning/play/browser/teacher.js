@@ -60,6 +60,10 @@ class Lessons {
     $("see").textContent = see;
     $("todo").textContent = task;
     $("how").textContent = hint;
+    this.hideFeedback();
+  }
+
+  hideFeedback() {
     $("done").textContent = "";
     $("outcome").replaceChildren();
     $("next").hidden = true;

@@ -42,7 +42,9 @@ class Story {
     if (this.isFiltered) this.show(this.lines.filter(line => matches(line.who + " " + line.what)));
     else this.show(this.brief || this.lines);
     const { length } = this.shown;
-    $("matches").textContent = this.isFiltered ? `${length} ${length === 1 ? "match" : "matches"}` : "";
+    const { continues, begin } = this.page.run;
+    const where = continues || begin ? " in this part of the run" : "";
+    $("matches").textContent = this.isFiltered ? `${length} ${length === 1 ? "match" : "matches"}${where}` : "";
   }
 
   // choose moves the cursor to a line, which may be one of several of its event.
