@@ -29,7 +29,7 @@ func MissedAt(s *scenario.Scenario, r *Result) (key string, at Stop) {
 	return "", Stop{}
 }
 
-// notePlace records the time at which r has missed an expectation, unless it has an earlier note.
+// notePlace records the time at which r has missed an expectation, unless one is recorded.
 func (r *Result) notePlace(key string, at vtime.Time) {
 	if r.missedAt == nil {
 		r.missedAt = map[string]Stop{}

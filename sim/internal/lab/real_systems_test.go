@@ -317,6 +317,7 @@ fault = [{at = "2s", do = "restart", node = "leader", for = "1s"}]`
 func TestTakeoverDelay(t *testing.T) {
 	for verb, want := range map[string]vtime.Duration{
 		"'crash', node = 'leader'": vtime.Second, "'power_loss', node = 'leader'": vtime.Second, "'transfer_leader'": 0,
+		"'transfer_leader', node = 'n2'}, {at = '1300ms', do = 'crash', node = 'n1'": 0,
 	} {
 		text := steadyLoad + "fault = [{at = '1s', do = " + verb + "}]\n"
 		_, without := recordsOf(t, text, 1)
