@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"go/ast"
+	"go/scanner"
 	"go/token"
 	"go/types"
 	"os/exec"
@@ -14,7 +15,8 @@ import (
 	"unicode/utf8"
 )
 
-// Size limits for source code. A tab counts as four columns.
+// Size limits for source code. Only lines of code count, so that comments and blank lines are free. A tab counts as
+// four columns.
 const (
 	functionLines   = 70
 	fileLines       = 500
@@ -75,7 +77,7 @@ func findSizes(r *sourcePackage) (violations []string) {
 		if f.isTest() {
 			lines, columns = testFileLines, testLineColumns
 		}
-		if n := strings.Count(f.text, "\n"); n > lines {
+		if n := codeLines(f.text); n > lines {
 			violations = append(violations, r.format(f.syntax.Pos(), "%d lines in a file, want at most %d", n, lines))
 		}
 		start := r.fset.File(f.syntax.FileStart)
@@ -87,20 +89,47 @@ func findSizes(r *sourcePackage) (violations []string) {
 			}
 		}
 	}
-	r.inspect(func(n ast.Node) {
-		switch n.(type) {
-		case *ast.FuncDecl, *ast.FuncLit:
-			lines := r.fset.Position(n.End()).Line - r.fset.Position(n.Pos()).Line + 1
-			if f, ok := n.(*ast.FuncDecl); ok {
-				lines = r.fset.Position(f.End()).Line - r.fset.Position(f.Type.Pos()).Line + 1
-			}
-			if lines > functionLines {
-				violations = append(violations,
-					r.format(n.Pos(), "%d lines in a function, want at most %d", lines, functionLines))
+	return append(violations, findLongFunctions(r)...)
+}
+
+func findLongFunctions(r *sourcePackage) (violations []string) {
+	for _, f := range r.files {
+		if f.isTest() {
+			continue
+		}
+		offset := r.fset.File(f.syntax.FileStart).Offset
+		for n := range ast.Preorder(f.syntax) {
+			switch n.(type) {
+			case *ast.FuncDecl, *ast.FuncLit:
+				if lines := codeLines(f.text[offset(n.Pos()):offset(n.End())]); lines > functionLines {
+					violations = append(violations,
+						r.format(n.Pos(), "%d lines in a function, want at most %d", lines, functionLines))
+				}
 			}
 		}
-	})
+	}
 	return violations
+}
+
+// codeLines returns the number of lines in source that have a token, or a part of one.
+func codeLines(source string) (lines int) {
+	file := token.NewFileSet().AddFile("", -1, len(source))
+	var s scanner.Scanner
+	s.Init(file, []byte(source), nil, 0)
+	last := 0
+	for {
+		pos, kind, literal := s.Scan()
+		if kind == token.EOF {
+			return lines
+		}
+		if kind == token.SEMICOLON {
+			continue // it may be implied by a line break
+		}
+		first := file.PositionFor(pos, false).Line
+		end := first + strings.Count(literal, "\n")
+		lines += end - max(first-1, last)
+		last = end
+	}
 }
 
 // findNames reports packages, files, and functions with vague names.
@@ -345,10 +374,12 @@ var snippets = []snippet{
 	{"size", "raft/a.go", "var f = " + strings.Replace(function(functionLines+1), "f()", "()", 1),
 		"71 lines in a function"},
 	{"size", "raft/a_test.go", function(functionLines + 1), ""},
-	{"size", "raft/a.go", strings.Repeat("\n", fileLines-3), ""},
-	{"size", "raft/a.go", strings.Repeat("\n", fileLines-2), "501 lines in a file"},
-	{"size", "raft/a_test.go", strings.Repeat("\n", testFileLines-3), ""},
-	{"size", "raft/a_test.go", strings.Repeat("\n", testFileLines-2), "701 lines in a file"},
+	{"size", "raft/a.go", strings.ReplaceAll(function(functionLines), "\n", "\n\n// why\n"), ""},
+	{"size", "raft/a.go", "func f() { _ = `" + strings.Repeat("\n", functionLines) + "` }", "71 lines in a function"},
+	{"size", "raft/a.go", strings.Repeat("const _ = 0\n\n// why\n", fileLines-1), ""},
+	{"size", "raft/a.go", strings.Repeat("const _ = 0\n", fileLines), "501 lines in a file"},
+	{"size", "raft/a_test.go", strings.Repeat("const _ = 0\n", testFileLines-1), ""},
+	{"size", "raft/a_test.go", strings.Repeat("const _ = 0\n", testFileLines), "701 lines in a file"},
 	{"size", "raft/a.go", "//\t\u2192" + strings.Repeat("a", lineColumns-7), ""},
 	{"size", "raft/a.go", "//\t\u2192" + strings.Repeat("a", lineColumns-6), "101 columns"},
 	{"size", "raft/a_test.go", "//" + strings.Repeat("a", testLineColumns-2), ""},
