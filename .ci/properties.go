@@ -85,7 +85,8 @@ func check(patterns []string) error {
 			result = "skipped"
 		}
 		fmt.Printf("%s %s: %s\n", p.ImportPath, p.name, result)
-		runs, failed = runs+p.runs, failed+p.failed
+		runs += p.runs
+		failed += p.failed
 	}
 	if runs == 0 {
 		return errors.New("no property ran")
@@ -222,7 +223,8 @@ func (p *property) run() error {
 		fmt.Printf("%s\nFAIL: %s go test %s -count=1 -run '^%s$'\n",
 			out, strings.Join(env, " "), p.ImportPath, p.name)
 	} else if bytes.Contains(out, []byte("\n--- SKIP: "+p.name+" ")) {
-		p.isSkipped, p.deep = p.deep != "", "1"
+		p.isSkipped = p.deep != ""
+		p.deep = "1"
 		return nil
 	}
 	p.runs++

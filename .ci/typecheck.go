@@ -53,7 +53,8 @@ func main() {
 	if len(os.Args) != 3 {
 		log.Fatal("usage: go run .ci/typecheck.go GOOS GOARCH")
 	}
-	goos, goarch := os.Args[1], os.Args[2]
+	goos := os.Args[1]
+	goarch := os.Args[2]
 	sizes = types.SizesFor("gc", goarch)
 	list := exec.Command("go", "list", "-deps", "-test", "-json", "./...")
 	list.Env = append(os.Environ(), "GOOS="+goos, "GOARCH="+goarch, "CGO_ENABLED=0")
@@ -112,11 +113,13 @@ func shiftsAllBitsOut(info *types.Info, node ast.Node) bool {
 	switch n := node.(type) {
 	case *ast.BinaryExpr:
 		if n.Op == token.SHL || n.Op == token.SHR {
-			x, count = info.Types[n.X], info.Types[n.Y]
+			x = info.Types[n.X]
+			count = info.Types[n.Y]
 		}
 	case *ast.AssignStmt:
 		if n.Tok == token.SHL_ASSIGN || n.Tok == token.SHR_ASSIGN {
-			x, count = info.Types[n.Lhs[0]], info.Types[n.Rhs[0]]
+			x = info.Types[n.Lhs[0]]
+			count = info.Types[n.Rhs[0]]
 		}
 	}
 	if count.Value == nil || x.Value != nil {

@@ -101,7 +101,8 @@ func (t *sessions) unlink(slot int) {
 // link appends a session to the LRU list, as the most recently used.
 func (t *sessions) link(slot int) {
 	last := t.slots[0].earlier
-	t.slots[slot].earlier, t.slots[slot].later = last, 0
+	t.slots[slot].earlier = last
+	t.slots[slot].later = 0
 	t.slots[last].later = slot
 	t.slots[0].earlier = slot
 }
@@ -126,7 +127,8 @@ func (s *Store) applyInSession(position uint64, c *Command) Result {
 		result.Repeated = true
 	case c.Sequence > sess.sequence: // skipped requests were abandoned before they entered a log
 		result = s.execute(c)
-		sess.sequence, sess.result = c.Sequence, result
+		sess.sequence = c.Sequence
+		sess.result = result
 	}
 	s.updateDigest(sess)
 	return result

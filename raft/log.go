@@ -71,7 +71,8 @@ func (l *log) compact(i Index) {
 	base := Entry{Term: l.term(i)}
 	kept := copy(l.entries, l.entries[i-l.base:])
 	clear(l.entries[kept:]) // lets the garbage collector free their commands
-	l.base, l.entries = i, l.entries[:kept]
+	l.base = i
+	l.entries = l.entries[:kept]
 	l.entries[0] = base
 }
 

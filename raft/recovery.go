@@ -38,7 +38,9 @@ func (n *Node) saveOwed(out *output) {
 		out.saveHardState(n.HardState)
 	}
 	if n.owed.discardLog {
-		out.InstallSnapshot, out.Snapshot, out.DiscardLog = true, n.snapshot, true
+		out.InstallSnapshot = true
+		out.Snapshot = n.snapshot
+		out.DiscardLog = true
 	}
 	n.owed = owedWrites{}
 }

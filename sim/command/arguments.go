@@ -23,7 +23,8 @@ var errHelp = errors.New("help")
 // parse reads flags and operands, in any order, and stores the flags in c.options. A flag that is
 // not in args takes its value from the environment: SIM_SEED sets -seed.
 func (c *command) parse(sh *shell, args []string) (operands []string, err error) {
-	all, origins := c.options.flags(), map[string]flagOrigin{}
+	all := c.options.flags()
+	origins := map[string]flagOrigin{}
 	if o, ok := c.options.(interface{ setOrigins(map[string]flagOrigin) }); ok {
 		o.setOrigins(origins)
 	}
@@ -39,7 +40,8 @@ func (c *command) parse(sh *shell, args []string) (operands []string, err error)
 			if len(args) == 0 {
 				break
 			}
-			word, args = args[0], args[1:]
+			word = args[0]
+			args = args[1:]
 		}
 		if name == "" {
 			operands = append(operands, word)

@@ -41,7 +41,8 @@ func (k *checkpointer) attach(o *explore.Options, protocol string) (_ io.Closer,
 		return nil, err
 	}
 	k.next = time.Now().Add(saveInterval)
-	o.Save, o.Pause = k.saveFinal, k.saveIfDue
+	o.Save = k.saveFinal
+	o.Pause = k.saveIfDue
 	file, err := os.Open(k.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return io.NopCloser(nil), nil
@@ -49,7 +50,8 @@ func (k *checkpointer) attach(o *explore.Options, protocol string) (_ io.Closer,
 	if err != nil {
 		return nil, fmt.Errorf("-resume: %w", err)
 	}
-	k.existed, o.Resume = true, file
+	k.existed = true
+	o.Resume = file
 	return file, nil
 }
 

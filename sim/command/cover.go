@@ -26,10 +26,12 @@ var profileKind = results.Kind{
 
 // coverOverride returns the assignment that the flags add to a scenario, if any.
 func (w *sweepRunner) coverOverride(s *scenario.Scenario) (a scenario.Assignment, ok bool) {
-	flag, has := "-coverpkg", s.Cluster.Server.CoverPkg
+	flag := "-coverpkg"
+	has := s.Cluster.Server.CoverPkg
 	want := cmp.Or(w.coverPkg, has)
 	if want == "" && w.coverProfile != "" {
-		flag, want = "-coverprofile", gocover.OwnModule
+		flag = "-coverprofile"
+		want = gocover.OwnModule
 	}
 	return scenario.Assignment{Key: coverKey, Value: want, Origin: flag, Said: flag}, want != has
 }

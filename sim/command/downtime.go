@@ -58,7 +58,8 @@ func (o *downtimeOptions) run(sh *shell, operands []string) (int, error) {
 	if err != nil {
 		return exitInvalid, err
 	}
-	measured.IsDefault, measured.Study = name == "", s.Study
+	measured.IsDefault = name == ""
+	measured.Study = s.Study
 	measured.Voters = cmp.Or(voters, measured.Voters)
 	report := downtime.NewReport(o.rates, measured)
 	if o.json {

@@ -134,7 +134,9 @@ func (o *playOptions) initialScenario(sh *shell, alone bool) (initial play.Scena
 		return initial, fmt.Errorf("sim play supports only raft and %s, not %s",
 			otherProtocol, text.Line(p))
 	}
-	initial.Name, initial.Seed, initial.Lesson = resolved.Name, 1, o.lesson
+	initial.Name = resolved.Name
+	initial.Seed = 1
+	initial.Lesson = o.lesson
 	if o.lesson > 0 {
 		initial.Name = fmt.Sprint("lesson-", o.lesson)
 	}

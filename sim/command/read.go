@@ -126,7 +126,8 @@ func (r *logReading) analyze() error {
 
 // analyzePeriod analyzes the part of the logs that -from and -to select.
 func (r *logReading) analyzePeriod(c *cluster.Cluster) (_ *incident.Incident, err error) {
-	from, to := c.Start, c.End
+	from := c.Start
+	to := c.End
 	if r.from != "" {
 		if from, err = c.ParseTime(r.from); err != nil {
 			return nil, fmt.Errorf("-from: %w", err)

@@ -101,7 +101,8 @@ func filesOf(operands []string, contents string) (names []string, err error) {
 }
 
 func readLog(r *lines.Reader, name string, progress *readProgress) error {
-	progress.name, progress.file = name, progress.sh.stdin
+	progress.name = name
+	progress.file = progress.sh.stdin
 	if name != "-" {
 		file, err := os.Open(name)
 		if err != nil {

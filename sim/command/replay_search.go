@@ -26,7 +26,8 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 	if !replay.NeedsSearch(s, r.saved.Saved, &result) {
 		return 0
 	}
-	stop, line := newStopContext(r.budget), newProgressLine(sh)
+	stop := newStopContext(r.budget)
+	line := newProgressLine(sh)
 	defer stop.release()
 	defer sh.paint("")
 	if s.RunsModule() { // other searches take about a second
@@ -35,7 +36,8 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 	}
 	budget := replay.Full
 	if r.budget > 0 {
-		budget.Runs, budget.Events = math.MaxInt32, math.MaxUint64
+		budget.Runs = math.MaxInt32
+		budget.Events = math.MaxUint64
 	}
 	budget.Workers, budget.Stop = r.workers, stop.Done()
 	budget.Progress = func(o *replay.Outcome) {

@@ -127,7 +127,8 @@ func (p *stepper) execute(line string) error {
 	}
 	command, argument, _ := strings.Cut(line, " ")
 	argument = strings.TrimSpace(argument)
-	now, last := p.now(), p.whole.Events
+	now := p.now()
+	last := p.whole.Events
 	switch command {
 	case "s":
 		return p.show(argument)

@@ -45,9 +45,11 @@ const ifExpected = " if it is "
 
 // String formats the request, as in "put a=c2-1", "get a", or "delete a".
 func (o *Operation) String() string {
-	text, separator := o.Action.String(), " "
+	text := o.Action.String()
+	separator := " "
 	if o.Key != "" {
-		text, separator = text+" "+o.Key, "="
+		text = text + " " + o.Key
+		separator = "="
 	}
 	switch operation.Of(o.Action).Operands {
 	case operation.KeyValue:

@@ -59,8 +59,11 @@ func (t *Tail) end(r *Record) {
 // in the trace. If the outcome is Unknown, End leaves o.Position unset, because the response may
 // belong to another attempt.
 func (o *Operation) End(r *Record, number uint64) {
-	o.Event, o.Returned, o.ReturnedAt = r.Event, number, r.At
-	o.Outcome, o.Read = r.Outcome, r.Value
+	o.Event = r.Event
+	o.Returned = number
+	o.ReturnedAt = r.At
+	o.Outcome = r.Outcome
+	o.Read = r.Value
 	if r.Outcome != Unknown {
 		o.Position = raft.LogState{Index: r.Index, Term: r.EntryTerm}
 	}

@@ -161,7 +161,8 @@ var faultWeights = toml.ValueKind[fault.Weights]{
 				continue
 			}
 			v, valid := weight.Read(r, c)
-			weights[fault.Kinds()[i]], ok = v, ok && valid
+			weights[fault.Kinds()[i]] = v
+			ok = ok && valid
 		}
 		return weights, ok && (weights != fault.Weights{} ||
 			r.Refuse(n, "at least one positive weight"))

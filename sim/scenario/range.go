@@ -27,7 +27,8 @@ func ranged[V ~int | ~int64 | ~uint32](
 	f := toml.Key(name, preset, about+rangeAbout, k, place)
 	f.Form.Range = true
 	f.Form.Schema = toml.AnyOf(toml.SchemaOf(k.Form), toml.SchemaOf(ends.Form))
-	number, write := f.Read, f.Write
+	number := f.Read
+	write := f.Write
 	f.Read = func(r *toml.Reader, n *toml.Node, into *Scenario) {
 		if n == nil || n.Shape != toml.Table {
 			number(r, n, into)
@@ -104,7 +105,8 @@ func oneOf[V comparable](
 		values = append(values, word)
 	}
 	k := toml.ValueKind[V]{}
-	k.Want, k.Example = text.JoinOr(texts), texts[0]
+	k.Want = text.JoinOr(texts)
+	k.Example = texts[0]
 	k.Schema = toml.JSONSchema{"enum": values}
 	f := toml.Key(name, preset, about+`. With "random", each run picks a value`, k, place)
 	f.Read = func(r *toml.Reader, n *toml.Node, into *Scenario) {

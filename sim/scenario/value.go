@@ -25,7 +25,8 @@ var (
 
 func ratioFrom(least random.Ratio, want, example, bound string) toml.ValueKind[random.Ratio] {
 	k := toml.ValueKind[random.Ratio]{Write: random.Ratio.String}
-	k.Want, k.Example = want, example
+	k.Want = want
+	k.Example = example
 	k.Schema = toml.JSONSchema{"type": "number", bound: 0, "maximum": 1}
 	k.Read = func(r *toml.Reader, n *toml.Node) (random.Ratio, bool) {
 		f, number := n.Number()
@@ -131,7 +132,8 @@ func ParseSeed(text string) (uint64, bool) {
 		if strings.Trim(text, "0123456789abcdefABCDEF") != "" {
 			return 0, false
 		}
-		digits, base = text[:seedDigits], 16
+		digits = text[:seedDigits]
+		base = 16
 	}
 	v, err := strconv.ParseUint(digits, base, 64)
 	return v, err == nil
@@ -142,7 +144,8 @@ func ParseSeed(text string) (uint64, bool) {
 func durationKind(low vtime.Duration, least string) toml.ValueKind[vtime.Duration] {
 	k := toml.ValueKind[vtime.Duration]{}
 	k.Write = func(d vtime.Duration) string { return toml.Quote(d.String()) }
-	k.Want, k.Example = `a duration such as "50ms"`, `"50ms"`
+	k.Want = `a duration such as "50ms"`
+	k.Example = `"50ms"`
 	k.Schema = toml.JSONSchema{"type": "string", "pattern": durationPattern}
 	if low > 0 {
 		k.Schema["not"] = toml.JSONSchema{"pattern": "^[^1-9]*$"}

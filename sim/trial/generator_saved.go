@@ -64,11 +64,14 @@ func (v *savedScenarios) beginCase(t *rapid.T) bool {
 	if v.inCase {
 		return false
 	}
-	v.cases, v.inCase, v.current = v.cases+1, true, v.failing
+	v.cases++
+	v.inCase = true
+	v.current = v.failing
 	t.Cleanup(func() {
 		v.inCase = false
 		if t.Failed() {
-			v.failing, v.isShrinking = v.current, true
+			v.failing = v.current
+			v.isShrinking = true
 		}
 	})
 	return true
@@ -84,7 +87,8 @@ func (v *savedScenarios) substitute(
 		v.current = earlier
 	} else if v.current == nil && len(v.waiting) > 0 {
 		if v.cases > len(v.failFiles)+1 && !v.isShrinking {
-			v.current, v.waiting = v.waiting[0], v.waiting[1:]
+			v.current = v.waiting[0]
+			v.waiting = v.waiting[1:]
 		}
 		v.replacing[key] = v.current
 	}

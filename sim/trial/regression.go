@@ -23,7 +23,8 @@ func budgetFor(n int) replay.Budget {
 	budget := replay.Full
 	budget.Events = uint64(min(max(eventsPerTest/n, minEventsPerCase), maxEventsPerCase))
 	if testing.Short() {
-		budget.Runs, budget.Events = budget.Runs/10, budget.Events/10
+		budget.Runs = budget.Runs / 10
+		budget.Events = budget.Events / 10
 	}
 	return budget
 }

@@ -55,7 +55,8 @@ func start(from *guest.Start, out *raft.Output) guest.Guest {
 		}
 	}
 	// [step 3] restore the persistent state from from.Disk.
-	s.currentTerm, s.votedFor = from.Disk.CurrentTerm, from.Disk.VotedFor
+	s.currentTerm = from.Disk.CurrentTerm
+	s.votedFor = from.Disk.VotedFor
 	s.log = append(s.log, from.Disk.Entries...)
 	// [end]
 	// [step 5] restore from.Disk.Snapshot. Entries start after Base, which may be earlier.
@@ -81,7 +82,9 @@ func waitForHeartbeat(out *raft.Output) { out.Arm |= 1 << raft.HeartbeatTimer }
 
 // send fills in the sender, recipient, and current term of m, and sends it.
 func (s *server) send(to raft.ServerID, out *raft.Output, m raft.Message) {
-	m.From, m.To, m.Term = s.id, to, s.currentTerm
+	m.From = s.id
+	m.To = to
+	m.Term = s.currentTerm
 	out.Messages = append(out.Messages, m)
 }
 
@@ -98,7 +101,8 @@ func (s *server) after(i raft.Index) []raft.Entry { return s.log[i-s.snapshot.In
 func (s *server) save(from raft.Index, entries []raft.Entry, out *raft.Output) {
 	kept := from - s.snapshot.Index
 	s.log = append(s.log[:kept:kept], entries...)
-	out.SaveFrom, out.Entries = from, entries
+	out.SaveFrom = from
+	out.Entries = entries
 }
 
 // Step handles one event.
@@ -107,7 +111,8 @@ func (s *server) Step(in *raft.Input, out *raft.Output) {
 	saved := raft.HardState{CurrentTerm: s.currentTerm, VotedFor: s.votedFor}
 	defer func() {
 		if now := (raft.HardState{CurrentTerm: s.currentTerm, VotedFor: s.votedFor}); now != saved {
-			out.SaveHardState, out.HardState = true, now
+			out.SaveHardState = true
+			out.HardState = now
 		}
 	}()
 	// [end]
@@ -147,7 +152,10 @@ func (s *server) receive(m *raft.Message, out *raft.Output) {
 		if s.role == raft.Leader {
 			waitForLeader(out)
 		}
-		s.currentTerm, s.votedFor, s.leader, s.role = m.Term, raft.None, raft.None, raft.Follower
+		s.currentTerm = m.Term
+		s.votedFor = raft.None
+		s.leader = raft.None
+		s.role = raft.Follower
 	}
 	switch current := m.Term == s.currentTerm; {
 	case m.Type == raft.RequestVote:
@@ -215,10 +223,12 @@ func (s *server) countVote(voter raft.ServerID, out *raft.Output) {
 	if s.votes = s.votes.With(voter); !s.isMajority(s.votes.Len()) {
 		return
 	}
-	s.role, s.leader = raft.Leader, s.id
+	s.role = raft.Leader
+	s.leader = s.id
 	// [step 2] initialize the volatile state on leaders (Figure 2).
 	for id := range s.nextIndex {
-		s.nextIndex[id], s.matchIndex[id] = s.lastIndex()+1, 0
+		s.nextIndex[id] = s.lastIndex() + 1
+		s.matchIndex[id] = 0
 	}
 	// [end]
 	// [step 4] optimization: append a raft.NoOp entry to commit entries from earlier terms (§8).
@@ -229,7 +239,8 @@ func (s *server) countVote(voter raft.ServerID, out *raft.Output) {
 }
 
 func (s *server) follow(leader raft.ServerID, out *raft.Output) {
-	s.role, s.leader = raft.Follower, leader
+	s.role = raft.Follower
+	s.leader = leader
 	waitForLeader(out)
 }
 
@@ -266,7 +277,8 @@ func (s *server) appendEntries(m *raft.Message, out *raft.Output) {
 		s.send(m.From, out, response)
 		return
 	}
-	previous, entries := m.PrevLogIndex, m.Entries
+	previous := m.PrevLogIndex
+	entries := m.Entries
 	// [step 5] an AppendEntries request may start inside the follower's snapshot.
 	if previous < s.snapshot.Index {
 		entries = entries[min(len(entries), int(s.snapshot.Index-previous)):]
@@ -278,7 +290,8 @@ func (s *server) appendEntries(m *raft.Message, out *raft.Output) {
 		for previous > s.commitIndex+1 && s.Entry(previous-1).Term == term {
 			previous--
 		}
-		response.ConflictTerm, response.ConflictIndex = term, previous
+		response.ConflictTerm = term
+		response.ConflictIndex = previous
 		s.send(m.From, out, response)
 		return
 	}
@@ -392,7 +405,8 @@ func (s *server) installSnapshot(m *raft.Message, out *raft.Output) {
 		out.Snapshot = raft.Snapshot{LogState: last, Membership: m.Membership, Data: m.Data}
 		out.DiscardLog = last.Index > s.lastIndex() || s.Entry(last.Index).Term != last.Term
 		if out.DiscardLog {
-			s.log, s.snapshot = []raft.Entry{{}}, out.Snapshot
+			s.log = []raft.Entry{{}}
+			s.snapshot = out.Snapshot
 		}
 		s.compact(out.Snapshot)
 		s.commitIndex = last.Index

@@ -19,10 +19,13 @@ const transfer = "CampaignTransfer"
 func (s *adapter) messageFrom(m *pb.Message) raft.Message {
 	to := raft.Message{Term: raft.Term(m.GetTerm())}
 	to.From, to.To = raft.ServerID(m.GetFrom()), raft.ServerID(m.GetTo())
-	index, term := raft.Index(m.GetIndex()), raft.Term(m.GetLogTerm())
+	index := raft.Index(m.GetIndex())
+	term := raft.Term(m.GetLogTerm())
 	switch m.GetType() {
 	case pb.MsgApp:
-		to.Type, to.PrevLogIndex, to.PrevLogTerm = raft.AppendEntries, index, term
+		to.Type = raft.AppendEntries
+		to.PrevLogIndex = index
+		to.PrevLogTerm = term
 		to.LeaderCommit = raft.Index(m.GetCommit())
 		to.Entries = make([]raft.Entry, len(m.Entries))
 		for i, e := range m.Entries {
@@ -32,24 +35,32 @@ func (s *adapter) messageFrom(m *pb.Message) raft.Message {
 		// The leader sets Commit no higher than the follower's match index.
 		to.Type, to.Data, to.Round = raft.AppendEntries, heartbeat, roundOf(m.Context)
 		known := s.entryAt(m.GetCommit())
-		to.PrevLogIndex, to.PrevLogTerm, to.LeaderCommit = known.Index, known.Term, known.Index
+		to.PrevLogIndex = known.Index
+		to.PrevLogTerm = known.Term
+		to.LeaderCommit = known.Index
 	case pb.MsgAppResp:
 		to.Type, to.Success = raft.AppendEntriesResponse, !m.GetReject()
 		if to.Success {
 			match := s.entryAt(m.GetIndex())
-			to.MatchIndex, to.MatchTerm = match.Index, match.Term
+			to.MatchIndex = match.Index
+			to.MatchTerm = match.Term
 			if s.offer != nil {
-				to.Type, to.Success, to.Done = raft.InstallSnapshotResponse, false, true
+				to.Type = raft.InstallSnapshotResponse
+				to.Success = false
+				to.Done = true
 			}
 		} else {
 			to.PrevLogIndex, to.ConflictIndex = index, raft.Index(m.GetRejectHint())
 			to.ConflictTerm = term
 		}
 	case pb.MsgHeartbeatResp:
-		to.Type, to.Success = raft.AppendEntriesResponse, true
+		to.Type = raft.AppendEntriesResponse
+		to.Success = true
 		to.Data, to.Round = heartbeat, roundOf(m.Context)
 	case pb.MsgVote, pb.MsgPreVote:
-		to.Type, to.LastLogIndex, to.LastLogTerm = raft.RequestVote, index, term
+		to.Type = raft.RequestVote
+		to.LastLogIndex = index
+		to.LastLogTerm = term
 		to.Transfer = string(m.Context) == transfer
 		if m.GetType() == pb.MsgPreVote {
 			to.Type = raft.PreVote
@@ -62,8 +73,11 @@ func (s *adapter) messageFrom(m *pb.Message) raft.Message {
 		to.Type = raft.TimeoutNow
 	case pb.MsgSnap:
 		snapshot := snapshotFrom(m.Snapshot)
-		to.Type, to.Done, to.Data = raft.InstallSnapshot, true, snapshot.Data
-		to.LastIncluded, to.Membership = snapshot.LogState, snapshot.Membership
+		to.Type = raft.InstallSnapshot
+		to.Done = true
+		to.Data = snapshot.Data
+		to.LastIncluded = snapshot.LogState
+		to.Membership = snapshot.Membership
 	default:
 		panic("etcd: no word for " + m.GetType().String())
 	}

@@ -73,7 +73,8 @@ func (s *adapter) advance() {
 // save writes the snapshot, the entries, and any change to the hard state to disk.
 func (s *adapter) save(snapshot *pb.Snapshot, entries []*pb.Entry, out *raft.Output) {
 	if !etcd.IsEmptySnap(snapshot) {
-		out.InstallSnapshot, out.DiscardLog = true, true
+		out.InstallSnapshot = true
+		out.DiscardLog = true
 		out.Snapshot = snapshotFrom(snapshot)
 		out.Snapshot.Membership = s.offer.Membership
 		must(s.log.ApplySnapshot(snapshotTo(&out.Snapshot)))
@@ -91,7 +92,8 @@ func (s *adapter) save(snapshot *pb.Snapshot, entries []*pb.Entry, out *raft.Out
 	s.view.Commit = s.entryAt(uint64(s.view.Commit.Index))
 	now := raft.Persistence{HardState: s.view.HardState, LogState: s.view.Last}
 	if now.HardState != s.last.HardState {
-		out.SaveHardState, out.HardState = true, now.HardState
+		out.SaveHardState = true
+		out.HardState = now.HardState
 	}
 	if now != s.last {
 		s.last = now
@@ -152,7 +154,8 @@ func (s *adapter) apply(entries []*pb.Entry, out *raft.Output) {
 			s.applyMembership(change.Membership())
 			// The library requires the commit index to be persisted, so that a restarted server
 			// does not use an outdated configuration.
-			out.SaveHardState, out.HardState = true, s.view.HardState
+			out.SaveHardState = true
+			out.HardState = s.view.HardState
 		}
 	}
 }

@@ -61,7 +61,8 @@ func newAdapter(mode storageMode, start *guest.Start, out *raft.Output) *adapter
 		config.MaxInflightMsgs = raft.DefaultInflightMax
 	}
 	if limit := uint64(o.InflightBytes); limit != 0 {
-		config.MaxSizePerMsg, config.MaxInflightBytes = limit, limit
+		config.MaxSizePerMsg = limit
+		config.MaxInflightBytes = limit
 	}
 	if o.LeaseReads {
 		config.ReadOnlyOption = etcd.ReadOnlyLeaseBased
@@ -83,7 +84,8 @@ func must(err error) {
 
 // recover loads the persistent state into the node's MemoryStorage.
 func (s *adapter) recover(start *guest.Start) {
-	disk, founders := &start.Disk, start.Founders
+	disk := &start.Disk
+	founders := start.Founders
 	snapshot := &disk.Snapshot
 	if disk.Base.Index < snapshot.Index { // the log overlaps the snapshot
 		must(s.log.ApplySnapshot(snapshotTo(&raft.Snapshot{LogState: disk.Base})))
@@ -105,7 +107,8 @@ func (s *adapter) recover(start *guest.Start) {
 	must(s.log.SetHardState(&pb.HardState{
 		Term: new(uint64(disk.CurrentTerm)), Vote: new(uint64(disk.VotedFor)), Commit: &commit,
 	}))
-	s.view.HardState, s.view.Snapshot = disk.HardState, snapshot.LogState
+	s.view.HardState = disk.HardState
+	s.view.Snapshot = snapshot.LogState
 	s.view.Membership = founders
 	if snapshot.Index != 0 {
 		s.view.Membership = snapshot.Membership

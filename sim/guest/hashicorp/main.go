@@ -119,7 +119,8 @@ func (n *node) State() server.State {
 			now.Role = core.PreCandidate
 		}
 	case raft.Leader:
-		now.Role, now.Leader = core.Leader, n.disk.id
+		now.Role = core.Leader
+		now.Leader = n.disk.id
 	case raft.Shutdown:
 		panic("hashicorp: the server has shut down")
 	case raft.Follower:

@@ -65,7 +65,8 @@ func (t *transport) receive(m *core.Message) {
 
 // serve passes a request to the library and sends the response.
 func (t *transport) serve(m *core.Message) {
-	header, term := headerOf(m.From), termTo(m.Term)
+	header := headerOf(m.From)
+	term := termTo(m.Term)
 	switch m.Type {
 	case core.AppendEntries:
 		t.recordLeader(m)
@@ -117,7 +118,8 @@ func appendRequest(m *core.Message) *raft.AppendEntriesRequest {
 // recordLeader records the sender of m as the leader of m's term, unless that term is stale.
 func (t *transport) recordLeader(m *core.Message) {
 	if m.Term >= t.leaderTerm {
-		t.leader, t.leaderTerm = m.From, m.Term
+		t.leader = m.From
+		t.leaderTerm = m.Term
 	}
 }
 
@@ -133,7 +135,8 @@ func (t *transport) sendSnapshotResponse(m *core.Message, got any) {
 		LastIncluded: m.LastIncluded,
 	}
 	if r.Success {
-		response.MatchIndex, response.MatchTerm = m.LastIncluded.Index, m.LastIncluded.Term
+		response.MatchIndex = m.LastIncluded.Index
+		response.MatchTerm = m.LastIncluded.Term
 	}
 	t.send(m.From, response)
 }
@@ -167,7 +170,8 @@ func (t *transport) sendAppendResponse(m *core.Message, got any) {
 		response.Round |= noBackoff
 	}
 	if r.Success {
-		response.MatchIndex, response.MatchTerm = m.PrevLogIndex, m.PrevLogTerm
+		response.MatchIndex = m.PrevLogIndex
+		response.MatchTerm = m.PrevLogTerm
 		if n := len(m.Entries); n > 0 {
 			response.MatchIndex += core.Index(n)
 			response.MatchTerm = m.Entries[n-1].Term

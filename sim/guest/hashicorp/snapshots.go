@@ -38,7 +38,8 @@ func (pendingSnapshot) Release() {}
 // Persist writes the snapshot to sink and corrects the sink's index and term, because the
 // simulator's state machine may be ahead of the entries that the library has applied.
 func (written pendingSnapshot) Persist(sink raft.SnapshotSink) error {
-	s, to := written(), sink.(*snapshot)
+	s := written()
+	to := sink.(*snapshot)
 	to.Index, to.Term, to.onDisk = indexTo(s.Index), termTo(s.Term), true
 	_, err := to.WriteString(s.Data)
 	return err

@@ -68,7 +68,8 @@ func (s *store) withdraw(command []byte) bool {
 // both. The library writes a vote's term before its candidate, so between those writes the disk
 // pairs the new term with the previous candidate.
 func (s *store) writeVote() {
-	term, vote := s.term, core.None
+	term := s.term
+	vote := core.None
 	if s.voteTerm >= s.term && s.vote != nil {
 		term, vote = s.voteTerm, idOf(string(s.vote))
 	}

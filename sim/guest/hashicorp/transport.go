@@ -67,7 +67,8 @@ func (t *transport) leaderOf(term core.Term) core.ServerID {
 }
 
 func (t *transport) send(to core.ServerID, m *core.Message) {
-	m.From, m.To = t.id, to
+	m.From = t.id
+	m.To = to
 	server.Send(m)
 }
 
@@ -145,7 +146,8 @@ func appendEntries(a *raft.AppendEntriesRequest) *core.Message {
 // decodeAppendResponse decodes the response to AppendEntries.
 func decodeAppendResponse(m *core.Message, into *raft.AppendEntriesResponse) {
 	into.RPCHeader, into.Term = headerOf(m.From), termTo(m.Term)
-	into.Success, into.LastLog = m.Success, m.Round>>1
+	into.Success = m.Success
+	into.LastLog = m.Round >> 1
 	into.NoRetryBackoff = m.Round&noBackoff != 0
 }
 
@@ -159,7 +161,8 @@ func (t *transport) RequestVote(
 	})
 	if err == nil {
 		response.RPCHeader = headerOf(got.From)
-		response.Term, response.Granted = got.Round, got.VoteGranted
+		response.Term = got.Round
+		response.Granted = got.VoteGranted
 	}
 	return err
 }
@@ -174,7 +177,8 @@ func (t *transport) RequestPreVote(
 	})
 	if err == nil {
 		response.RPCHeader = headerOf(got.From)
-		response.Term, response.Granted = got.Round, got.VoteGranted
+		response.Term = got.Round
+		response.Granted = got.VoteGranted
 	}
 	return err
 }
@@ -198,7 +202,8 @@ func (t *transport) InstallSnapshot(
 	got, err := t.await(number, ch, t.snapshotTimeout)
 	if err == nil {
 		response.RPCHeader = headerOf(got.From)
-		response.Term, response.Success = termTo(got.Term), got.Done
+		response.Term = termTo(got.Term)
+		response.Success = got.Done
 	}
 	return err
 }

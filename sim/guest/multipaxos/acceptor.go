@@ -71,7 +71,9 @@ func (s *node) appendBallotMarker() {
 // promise makes the server reject all ballots lower than b. A leader or candidate steps down.
 func (s *node) promise(b Ballot, out *raft.Output) {
 	s.promised = b
-	s.knownLeader, s.hearsLeader, s.announcing = raft.None, false, false
+	s.knownLeader = raft.None
+	s.hearsLeader = false
+	s.announcing = false
 	s.stepDown(out)
 }
 

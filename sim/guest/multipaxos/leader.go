@@ -29,8 +29,11 @@ type leader struct {
 // different values after a crash.
 func (s *node) prepare(out *raft.Output) {
 	s.promise(s.nextBallot(), out)
-	s.role, s.ballot = raft.Candidate, s.promised
-	s.began, s.promises, s.adopted = s.chosen, 0, nil
+	s.role = raft.Candidate
+	s.ballot = s.promised
+	s.began = s.chosen
+	s.promises = 0
+	s.adopted = nil
 	waitForLeader(out)
 	s.sendToOthers(&message{kind: prepare, slot: s.began + 1, transfer: s.transfer}, out)
 	s.transfer = false
@@ -73,8 +76,10 @@ func (s *node) lead(out *raft.Output) {
 	if s.began < s.end() {
 		s.adopt(s.pvalues[s.began-s.base:]) // the server's own accepted values
 	}
-	s.role, s.knownLeader = raft.Leader, s.id
-	s.acceptances, s.configSlot = nil, 0
+	s.role = raft.Leader
+	s.knownLeader = s.id
+	s.acceptances = nil
+	s.configSlot = 0
 	noOp := Value{Term: s.ballot, Kind: raft.NoOp}
 	for _, p := range s.adopted {
 		if p.ballot == 0 {
@@ -90,8 +95,10 @@ func (s *node) lead(out *raft.Output) {
 	} else {
 		s.propose(noOp)
 	}
-	s.first, s.adopted = s.last(), nil
-	s.responded, s.pendingReads = 0, nil
+	s.first = s.last()
+	s.adopted = nil
+	s.responded = 0
+	s.pendingReads = nil
 	s.resetInformed(0) // s.chosen was persisted along with the ballot
 	out.Arm |= 1 << raft.ElectionTimer
 	for id := range s.progress {
@@ -106,7 +113,8 @@ func (s *node) stepDown(out *raft.Output) {
 		return
 	}
 	if s.role == raft.Leader {
-		s.knownLeader, s.queued = raft.None, nil
+		s.knownLeader = raft.None
+		s.queued = nil
 		out.DropReads = true
 	}
 	s.role = raft.Follower

@@ -39,7 +39,8 @@ func (s *node) confirmReads(out *raft.Output) {
 		return
 	}
 	for len(s.pendingReads) > 0 && s.members.HasMajority(s.ackedRound(s.pendingReads[0].round)) {
-		out.ReadThrough, out.ReadIndex = s.pendingReads[0].number, s.pendingReads[0].index
+		out.ReadThrough = s.pendingReads[0].number
+		out.ReadIndex = s.pendingReads[0].index
 		s.pendingReads = s.pendingReads[1:]
 	}
 }

@@ -58,7 +58,8 @@ func (s *node) onSnapshotFromAcceptor(m *message, out *raft.Output) {
 
 func (s *node) install(snapshot raft.Snapshot, out *raft.Output) {
 	last := snapshot.LogState
-	out.InstallSnapshot, out.Snapshot = true, snapshot
+	out.InstallSnapshot = true
+	out.Snapshot = snapshot
 	if out.DiscardLog = s.end() <= last.Index; !out.DiscardLog {
 		// The disk keeps later slots only if it also holds the snapshot's last entry.
 		rest := s.pvalues[last.Index-s.base-1:]

@@ -59,7 +59,9 @@ func (s *node) onTimeoutNow(m *message, out *raft.Output) {
 // startProbe asks the other servers whether they would promise a higher ballot. A probe does not
 // change any promise.
 func (s *node) startProbe(out *raft.Output) {
-	s.role, s.knownLeader, s.probeGrants = raft.PreCandidate, raft.None, 0
+	s.role = raft.PreCandidate
+	s.knownLeader = raft.None
+	s.probeGrants = 0
 	waitForLeader(out)
 	s.sendToOthers(&message{kind: probe, ballot: s.nextBallot(), slot: s.chosen + 1}, out)
 	s.countProbeGrant(s.id, out)

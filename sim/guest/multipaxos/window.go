@@ -62,5 +62,7 @@ func (w *window) onHeartbeat(responded, next uint64) {
 	}
 	// The limit only halves, because a load that comes in bursts leaves some periods empty.
 	w.carried = max(w.carried/2, 2*w.acknowledged)
-	w.acknowledged, w.round, w.age = 0, next, 0
+	w.acknowledged = 0
+	w.round = next
+	w.age = 0
 }

@@ -77,7 +77,8 @@ func mergeOnMajority(r record) (record, error) {
 	for _, server := range servers {
 		go func() { responses <- mergeOn(server, r) }()
 	}
-	newest, missing := r, len(servers)/2+1
+	newest := r
+	missing := len(servers)/2 + 1
 	for range servers {
 		theirs := <-responses
 		if theirs == nil {

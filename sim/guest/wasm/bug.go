@@ -130,7 +130,8 @@ func (i *instance) explain(err error) string {
 			continue
 		}
 		if last < 0 || located || calls[last] != name {
-			calls, located = append(calls, name), false
+			calls = append(calls, name)
+			located = false
 		}
 	}
 	if len(calls) == 0 {

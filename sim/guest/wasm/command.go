@@ -41,7 +41,8 @@ func (l sectionList) isCommand() bool { return l.importIndex("sim", "preemptible
 func (l sectionList) importIndex(module, function string) int {
 	r := reader{rest: l.body(importSection)}
 	for i := range int(r.number()) {
-		from, name := string(r.take(int(r.number()))), string(r.take(int(r.number())))
+		from := string(r.take(int(r.number())))
+		name := string(r.take(int(r.number())))
 		if r.number() != exportFunction || r.failed {
 			break
 		}
@@ -83,7 +84,8 @@ func loadCommand(code []byte) (kernel.Program, error) {
 // systemCall returns the implementation of a command's import.
 func systemCall(f api.FunctionDefinition) api.GoFunc {
 	_, name, _ := f.Import()
-	call, parameters := kernel.Call(name), f.ParamTypes()
+	call := kernel.Call(name)
+	parameters := f.ParamTypes()
 	return func(ctx context.Context, stack []uint64) {
 		for i, t := range parameters {
 			if t == api.ValueTypeI32 {
@@ -109,7 +111,8 @@ func (c *command) Run(p *kernel.Process) error {
 		return err
 	}
 	defer c.pool.release(i)
-	module, state := i.module, &cpu{process: p, memory: i.memory}
+	module := i.module
+	state := &cpu{process: p, memory: i.memory}
 	defer func() { *state = cpu{memory: new(addressSpace)} }() // p must not see the next process
 	ctx := context.WithValue(context.Background(), callerKey{}, state)
 	global := func(name string) api.MutableGlobal {

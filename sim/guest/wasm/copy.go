@@ -37,10 +37,12 @@ const blockSize = 256
 
 // Copy returns a server that has the same state but holds no instance.
 func (s *moduleServer) Copy() guest.Guest {
-	p, random := s.program, s.random
+	p := s.program
+	random := s.random
 	c := &detachedServer{moduleServer: *s, attach: func(c *detachedServer) {
 		c.instance = p.acquire(c.memory.size)
-		c.instance.server, c.random = &c.moduleServer, random
+		c.instance.server = &c.moduleServer
+		c.random = random
 		c.argBuffer = [2]uint64{} // the previous borrower's may have had another address
 		c.memory.writeTo(c.instance)
 	}}
@@ -97,7 +99,8 @@ func (c *detachedServer) AppendState(b []byte) []byte {
 
 // capture returns the current state of i. The result shares unchanged blocks with m.
 func (m memory) capture(i *instance) memory {
-	all, known := i.bytes(), m.blocks
+	all := i.bytes()
+	known := m.blocks
 	now := memory{size: uint32(len(all)), globals: i.globalValues()}
 	for at := 0; at < len(all); at += blockSize {
 		for len(known) > 0 && known[0].at < at {

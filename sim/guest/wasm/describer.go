@@ -26,7 +26,9 @@ func (d *describer) Describe(name, data string) (description string) {
 			panic(value)
 		}
 	}()
-	s, nameSize, size := d.server, uint64(len(name)), uint64(len(data))
+	s := d.server
+	nameSize := uint64(len(name))
+	size := uint64(len(data))
 	at := s.call("room", size+nameSize+1) // the data comes first, so that it is aligned
 	copy(s.slice(at, size+nameSize+1), data+name+"\x00")
 	s.call("on_describe", at+size, nameSize, at, size)

@@ -250,7 +250,8 @@ func (a assembly) i64(value int64) assembly { return appendSigned(append(a, opI6
 // appendSigned appends a number in signed LEB128.
 func appendSigned(code []byte, value int64) []byte {
 	for value < -0x40 || value >= 0x40 {
-		code, value = append(code, byte(value)|0x80), value>>7
+		code = append(code, byte(value)|0x80)
+		value = value >> 7
 	}
 	return append(code, byte(value)&0x7f)
 }

@@ -37,7 +37,8 @@ func environSizes(i *instance, stack []uint64) {
 
 // environGet implements environ_get.
 func environGet(i *instance, stack []uint64) {
-	pointer, at := stack[0], stack[1]
+	pointer := stack[0]
+	at := stack[1]
 	for variable := range strings.SplitAfterSeq(i.program.environ, "\x00") {
 		if variable != "" {
 			copy(i.slice(at, uint64(len(variable))), variable)

@@ -74,7 +74,8 @@ func (s *goScanner) scanTable() (ok bool) {
 	}
 	for count := s.number() + 1; count > 0 && !s.failed; count-- {
 		segment := s.number()
-		s.table, s.failed = append(s.table, segment), s.failed || segment >= s.depth-s.loop
+		s.table = append(s.table, segment)
+		s.failed = s.failed || segment >= s.depth-s.loop
 	}
 	s.level = s.depth
 	return !s.failed

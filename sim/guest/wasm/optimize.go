@@ -71,13 +71,15 @@ func (l *sectionList) setBodies(bodies [][]byte) {
 // goModule returns the module's functions, and the index of the import clock_time_get or -1. It
 // fails if the module is malformed or imports anything but functions.
 func (l sectionList) goModule() (m *optimizer.Module, clock int, ok bool) {
-	m, clock = &optimizer.Module{Types: l.signatures(), Names: l.functionNames()}, -1
+	m = &optimizer.Module{Types: l.signatures(), Names: l.functionNames()}
+	clock = -1
 	addFunction := func(r *reader) {
 		t := r.number()
 		m.Functions, r.failed = append(m.Functions, int(t)), r.failed || t >= uint64(len(m.Types))
 	}
 	ok = l.each(importSection, func(r *reader) {
-		from, name := string(r.take(int(r.number()))), string(r.take(int(r.number())))
+		from := string(r.take(int(r.number())))
+		name := string(r.take(int(r.number())))
 		if from == "wasi_snapshot_preview1" && name == "clock_time_get" {
 			clock = len(m.Functions)
 		}

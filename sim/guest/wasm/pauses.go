@@ -66,7 +66,8 @@ func withYieldPoints(code []byte) (changed []byte, ok bool) {
 	m.refuel, m.refuelType = m.imports+sections.count(functionSection), sections.count(typeSection)
 	m.parameters = sections.parameters()
 	m.work += sections.count(globalSection)
-	m.fuel, m.scratch = m.work+1, m.work+2
+	m.fuel = m.work + 1
+	m.scratch = m.work + 2
 
 	sections.add(typeSection, []byte{0x60, 0, 0})
 	sections.add(functionSection, binary.AppendUvarint(nil, m.refuelType))
@@ -97,7 +98,8 @@ type reader struct {
 
 func (r *reader) take(n int) []byte {
 	if n < 0 || n > len(r.rest) {
-		r.failed, r.rest = true, nil
+		r.failed = true
+		r.rest = nil
 		return []byte{0}
 	}
 	taken := r.rest[:n]
@@ -137,14 +139,16 @@ func (m *meter) instrumentCode(r *reader) []byte {
 	changed := binary.AppendUvarint(make([]byte, 0, size+size/8), uint64(len(functions))+1)
 	var body []byte
 	for index, f := range functions {
-		first, copied := len(m.moves), 0
+		first := len(m.moves)
+		copied := 0
 		body = body[:0]
 		m.moves = append(m.moves, move{f.at, 0})
 		for i, p := range f.points {
 			if i == 0 && !f.needsFirstPoint(functions) {
 				continue
 			}
-			body, copied = append(body, f.body[copied:p.at]...), p.at
+			body = append(body, f.body[copied:p.at]...)
+			copied = p.at
 			m.moves = append(m.moves, move{f.at + p.at, len(body)})
 			body = m.appendPoint(body, p)
 			if i == 0 {
@@ -209,7 +213,8 @@ func (m *meter) scan(r *reader, at int) scannedFunction {
 	f.points = []point{{at: len(f.body) - len(r.rest)}}
 	open := []int{0} // for each enclosing block, the index of the point that accounts for it
 	for len(r.rest) > 0 && len(open) > 0 {
-		text, current := r.rest, open[len(open)-1]
+		text := r.rest
+		current := open[len(open)-1]
 		op := r.instruction()
 		length := len(text) - len(r.rest)
 		switch {
@@ -324,7 +329,8 @@ func (r *reader) instruction() byte {
 	case op == 0xfd:
 		r.vectorOperands(r.number())
 	case op > 0xd2:
-		r.failed, r.rest = true, nil
+		r.failed = true
+		r.rest = nil
 	}
 	return op
 }

@@ -136,12 +136,14 @@ func saveLog(s *moduleServer, stack []uint64) {
 		panic(breach("sim_save_log must be passed the number of entries, but got %d, more than "+
 			"fit in the module's memory", stack[2]))
 	}
-	from, saved := raft.Index(stack[0]), make([]raft.Entry, stack[2])
+	from := raft.Index(stack[0])
+	saved := make([]raft.Entry, stack[2])
 	s.read(stack[1], layout.Entries(saved))
 	out := s.stepForWrite()
 	switch {
 	case out.SaveFrom == 0 || from <= out.SaveFrom:
-		out.SaveFrom, out.Entries = from, saved
+		out.SaveFrom = from
+		out.Entries = saved
 	case from <= out.SaveFrom+raft.Index(len(out.Entries)):
 		out.Entries = append(out.Entries[:from-out.SaveFrom], saved...)
 	default:
@@ -161,14 +163,16 @@ func setState(s *moduleServer, stack []uint64) {
 
 // refuse rejects a proposal, a read, or an operator request. Operator requests have the number 0.
 func refuse(s *moduleServer, stack []uint64) {
-	request, refusal := stack[0], raft.Refusal(stack[1])
+	request := stack[0]
+	refusal := raft.Refusal(stack[1])
 	switch out := s.currentStep(); {
 	case request == 0:
 		out.Refusal = refusal
 	case request <= firstRead:
 		s.answer(guest.Answer{Request: request, Refusal: refusal})
 	case request == firstRead+out.Reading:
-		out.Reading, out.Refusal = 0, refusal
+		out.Reading = 0
+		out.Refusal = refusal
 	default:
 		panic(breach("sim_refuse must be called for a read before its read_index call returns"))
 	}

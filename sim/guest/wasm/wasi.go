@@ -299,7 +299,9 @@ func readEvents(i *instance, stack []uint64) {
 	var read uint32
 	for n := uint64(0); n < stack[2] && i.idle; n++ {
 		if buf := i.ioVector(stack[1], n); len(buf) > 0 {
-			buf[0], read, i.idle = 0, 1, false
+			buf[0] = 0
+			read = 1
+			i.idle = false
 		}
 	}
 	i.put32(stack[3], read)
@@ -340,7 +342,9 @@ func (i *instance) remaining(s subscription) uint64 {
 // poll implements poll_oneoff. It returns the events that have occurred. If there are none, all of
 // the module's threads are blocked.
 func poll(i *instance, stack []uint64) {
-	in, out, count := stack[0], stack[1], stack[2]
+	in := stack[0]
+	out := stack[1]
+	count := stack[2]
 	stack[0] = errnoInvalid
 	var events uint32
 	report := func(s subscription, errno, flags byte) {
@@ -378,7 +382,8 @@ func poll(i *instance, stack []uint64) {
 		return
 	case events > 0:
 	case waiter != nil:
-		i.wake, i.idle = 0, true
+		i.wake = 0
+		i.idle = true
 		if timer != nil && i.remaining(timer) <= uint64(math.MaxInt64-i.now) {
 			i.wake = i.now + int64(i.remaining(timer))
 		}

@@ -87,7 +87,8 @@ func EmpiricalOf(values []int64) Distribution {
 	}
 	sorted := slices.Clone(values)
 	slices.Sort(sorted)
-	least, greatest := sorted[0], sorted[len(sorted)-1]
+	least := sorted[0]
+	greatest := sorted[len(sorted)-1]
 	if least < 0 || greatest > MaxSample {
 		panic(fmt.Sprintf("random: invalid empirical values: range %d to %d", least, greatest))
 	}

@@ -38,7 +38,8 @@ func (q *quantiles) at(draw uint64) int64 {
 	octave := bits.Len64(tail/least) - 1
 	cellShift := 64 - tailBits - cellBits + octave
 	point := cells*(octave-1) + int(tail>>cellShift) // the shifted tail is cells + cell
-	from, to := q[side][point], q[side][point+1]
+	from := q[side][point]
+	to := q[side][point+1]
 	return from + portion(to-from, tail<<(64-cellShift))
 }
 

@@ -23,7 +23,8 @@ func (s *sampler) followerReads() {
 // answerEarlierProcess restarts a follower, and delivers a copy of an earlier read index while the
 // reads of the new process wait.
 func (s *sampler) answerEarlierProcess() {
-	follower, client := s.other(firstLeader), s.client()
+	follower := s.other(firstLeader)
+	client := s.client()
 	read := func(t vtime.Duration) string {
 		return table("workload.script", at(t), line("client", client), `get = "k1"`,
 			line("via", serverName(follower)))

@@ -13,7 +13,8 @@ func Duration(ns int64) string {
 		second      = 1000 * millisecond
 		minute      = 60 * second
 	)
-	unit, name := int64(1), " ns"
+	unit := int64(1)
+	name := " ns"
 	switch {
 	case ns >= 2*minute:
 		unit, name = minute, " min"
@@ -48,7 +49,8 @@ func Decimal(n, unit int64, digits int, trimZeros bool) string {
 	if left := MulDiv(uint64(n%unit), 2*uint64(power), uint64(unit)); left%2 == 1 {
 		rest++
 	}
-	whole, rest = whole+rest/power, rest%power
+	whole += rest / power
+	rest = rest % power
 	text := strconv.FormatInt(whole, 10)
 	if digits == 0 || trimZeros && rest == 0 {
 		return text

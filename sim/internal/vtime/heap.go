@@ -20,7 +20,8 @@ func (h *heap) push(event Event) {
 
 // pop removes and returns the earliest event. The heap must not be empty.
 func (h *heap) pop() Event {
-	first, last := (*h)[0], len(*h)-1
+	first := (*h)[0]
+	last := len(*h) - 1
 	moved := (*h)[last]
 	*h = (*h)[:last]
 	if last > 0 {

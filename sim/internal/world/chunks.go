@@ -26,7 +26,8 @@ func (l *links) noteChunk(m *raft.Message) {
 	c := &l.chunks[m.From]
 	t := snapshotTransfer{m.Term, m.LastIncluded.Index, l.cluster.servers[m.From].Boots()}
 	if t != c.current {
-		c.current, c.offset = t, 0
+		c.current = t
+		c.offset = 0
 	}
 	if m.Offset > c.offset && !m.Done {
 		c.offset = m.Offset

@@ -31,7 +31,8 @@ func (h *hosts) resume(s *server.Server) {
 	m.unordered = min(len(h.inbox(id)), unorderedMax)
 	m.readTime = min(readTimeMax, h.config.longestElection()/vtime.Duration(share*m.unordered))
 	order := h.drawOrder(id, 4)
-	m.isGrouped, m.early = order > 0, raft.None
+	m.isGrouped = order > 0
+	m.early = raft.None
 	if order > 1 {
 		h.chooseEarlyPeer(id)
 	}
@@ -44,7 +45,8 @@ func (h *hosts) resume(s *server.Server) {
 // chooseEarlyPeer makes a server read one peer's messages up to a random one, and the rest of them
 // last. A fair order hardly ever lets one peer get far ahead of another.
 func (h *hosts) chooseEarlyPeer(id raft.ServerID) {
-	m, inbox := &h.byID[id], h.inbox(id)
+	m := &h.byID[id]
+	inbox := h.inbox(id)
 	var senders []raft.ServerID
 	for _, event := range inbox {
 		if event.Class() == vtime.ClassMessage {
@@ -73,7 +75,8 @@ type connection struct {
 // chooseInput moves the next input of a random connection to the front of a server's inbox, and
 // returns the time that reading it takes.
 func (h *hosts) chooseInput(id raft.ServerID) vtime.Duration {
-	m, inbox := &h.byID[id], h.inbox(id)
+	m := &h.byID[id]
+	inbox := h.inbox(id)
 	firsts := h.candidates(id)
 	i := firsts[h.drawOrder(id, len(firsts))]
 	chosen := inbox[i]

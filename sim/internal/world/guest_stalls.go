@@ -148,7 +148,8 @@ func (t *threadStalls) Hold(s server.Statement) int64 {
 // favors reports whether a statement that is considered for a stall gets one. With
 // [Stalls].PerLine, the odds are inversely proportional to how often its line was considered.
 func (t *threadStalls) favors(s server.Statement) bool {
-	c, count := &t.config.Stalls, uint64(1)
+	c := &t.config.Stalls
+	count := uint64(1)
 	if c.Locks && !s.TakesLock {
 		return false
 	}
@@ -169,7 +170,8 @@ func (t *threadStalls) favors(s server.Statement) bool {
 // start time. For the replay to match, the thread stalled here must be that same thread. Hold
 // ensures this, and also avoids instants at which another fault began or ended.
 func (t *threadStalls) holdAtRandom(line string) int64 {
-	least, most := int64(t.config.Stalls.Least), int64(t.config.Stalls.Most)
+	least := int64(t.config.Stalls.Least)
+	most := int64(t.config.Stalls.Most)
 	lasts := random.LogBetween(t.sample(random.StallLength), least, most)
 	t.faults.Add(fault.Fault{
 		Do: record.Stall, Node: fault.On(t.id), Line: line, At: t.recorder.Now(),
@@ -183,7 +185,8 @@ func (t *threadStalls) holdAtRandom(line string) int64 {
 // beginStall begins the i-th fault, which stalls a thread of a server. It returns the duration by
 // the server's clock.
 func (in *faultInjector) beginStall(id raft.ServerID, i int) int64 {
-	f, lasts := in.Fault(i), in.phase.end.Sub(in.recorder.Now())
+	f := in.Fault(i)
+	lasts := in.phase.end.Sub(in.recorder.Now())
 	if f.For != 0 {
 		lasts = min(lasts, f.For)
 	}

@@ -26,7 +26,8 @@ func (n *nemesis) reset(config *Config, seed uint64) {
 		return
 	}
 	n.plan = *config.Nemesis
-	n.plan.Leases, n.plan.Rho = config.Server.Reads == server.ReadLease, config.Rho
+	n.plan.Leases = config.Server.Reads == server.ReadLease
+	n.plan.Rho = config.Rho
 	n.Reset(&n.plan, seed)
 	n.firstDraw = n.Next()
 }

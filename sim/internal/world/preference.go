@@ -85,14 +85,16 @@ func (c *Config) Eligible() raft.ServerSet {
 // busiestRegion returns the region with the most clients. Clients are counted in the order of
 // Places, and a tie goes to the region that reaches the highest count first.
 func (c *Config) busiestRegion() (region string) {
-	clients, most := map[string]int{}, 0
+	clients := map[string]int{}
+	most := 0
 	for _, p := range c.Places() {
 		if p.Client == 0 {
 			continue
 		}
 		clients[p.Region]++
 		if clients[p.Region] > most {
-			region, most = p.Region, clients[p.Region]
+			region = p.Region
+			most = clients[p.Region]
 		}
 	}
 	return region
@@ -111,7 +113,8 @@ func (p *preferences) onAppendAccepted(
 		return
 	}
 	if leader.ID() == p.successor { // the last transfer succeeded
-		p.next[p.successor], p.nextAny = 0, 0
+		p.next[p.successor] = 0
+		p.nextAny = 0
 	}
 	now := p.recorder.Now()
 	if p.priority[from] <= p.priority[leader.ID()] || now < p.next[from] || now < p.nextAny ||
@@ -129,7 +132,8 @@ func (p *preferences) onAppendAccepted(
 // the current commit index would not work, because under load a server outside the fastest majority
 // never reaches it. Progress is therefore timed in rounds (thesis §4.2.1).
 func (p *preferences) keepsUp(id raft.ServerID, matched, commit raft.Index) bool {
-	r, now := &p.rounds[id], p.recorder.Now()
+	r := &p.rounds[id]
+	now := p.recorder.Now()
 	if matched < r.commit {
 		return false
 	}

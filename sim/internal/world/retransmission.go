@@ -29,7 +29,9 @@ func (l *links) scheduleRetransmission(
 
 // retransmit sends a lost message again. A failed attempt does not count as an event.
 func (l *links) retransmit(event vtime.Event) {
-	m, now, number := l.network.Message(event.Handle), l.recorder.Now(), event.Ordinal()/maxCopies
+	m := l.network.Message(event.Handle)
+	now := l.recorder.Now()
+	number := event.Ordinal() / maxCopies
 	fate := l.network.Retransmit(event.Handle, number, now, messageBytes(m))
 	if fate.Copies == 0 && fate.Delay == 0 { // it never arrives
 		l.network.Done(event.Handle)

@@ -66,7 +66,8 @@ func (c *Config) hasRandomServers() bool {
 			return true
 		}
 	}
-	s, caller := &c.Server, &c.Server.Caller
+	s := &c.Server
+	caller := &c.Server.Caller
 	failsRestore := func(f fault.Fault) bool { return f.Do == faultverb.FailRestore }
 	return slices.Contains([]bool{
 		s.Protocol != "", s.Timers != server.StandardTimers, varies(&s.CandidateTimeout),

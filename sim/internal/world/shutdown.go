@@ -144,7 +144,8 @@ func (in *faultInjector) finishShutdown(i int) bool {
 	if at < 0 {
 		return false
 	}
-	f, view := *in.Fault(i), in.view()
+	f := *in.Fault(i)
+	view := in.view()
 	f.Node = fault.Target{Kind: fault.Named, Servers: in.shutdowns[at].targets}
 	if in.shutdowns[at].isSignaled && !in.phase.healed {
 		in.processes.allowRestart(f.Node.Servers) // from now on, the fault keeps them down

@@ -28,7 +28,8 @@ type burst struct {
 
 // checkStorm is called for every [stormInterval]th message on a link.
 func (w *World) checkStorm(m *raft.Message, number uint64) {
-	from, to := &w.cluster.servers[m.From], &w.cluster.servers[m.To]
+	from := &w.cluster.servers[m.From]
+	to := &w.cluster.servers[m.To]
 	if w.bursts == nil {
 		w.bursts = map[[2]raft.ServerID]burst{}
 	}
@@ -60,7 +61,8 @@ func (w *World) stormLimit() uint64 {
 		ownEntries = 32      // entries that no client requests, such as probes
 		factorMax  = 1 << 31 // prevents overflow
 	)
-	c, elapsed := &w.config, w.Now().Sub(0)
+	c := &w.config
+	elapsed := w.Now().Sub(0)
 	timeout := c.longestElection()
 	heartbeat := cmp.Or(c.Server.Heartbeat, timeout)
 	if !w.phase.healed {

@@ -64,7 +64,8 @@ func (s *succession) observe(r *record.Record) {
 	switch r.Kind {
 	case record.Delivered:
 		if s.cluster.servers[r.Server].Machine().CarriesData(r.Key) {
-			s.news.from, s.news.to = r.Server, r.Peer
+			s.news.from = r.Server
+			s.news.to = r.Peer
 		}
 	case record.Invoked:
 		s.isWriting[r.Client] = operation.Of(r.Action).IsChange()
@@ -114,13 +115,17 @@ func (s *succession) advance() bool {
 	if id != s.proven {
 		s.previous = s.proven
 	}
-	s.latest, s.term, s.isProven = id, term, false
+	s.latest = id
+	s.term = term
+	s.isProven = false
 	return true
 }
 
 // followLeaders lets the nemesis and the clients react to the last event.
 func (w *World) followLeaders() {
-	s, nemesis, now := &w.succession, &w.faults.nemesis, w.recorder.Now()
+	s := &w.succession
+	nemesis := &w.faults.nemesis
+	now := w.recorder.Now()
 	event := s.news
 	s.news = news{}
 	if w.phase.healed || !w.clients.challengers.haveBegun {
@@ -142,7 +147,8 @@ func (w *World) followLeaders() {
 		if !s.isProven {
 			w.clients.challengePrevious(s.latest, s.previous)
 		}
-		s.proven, s.isProven = s.latest, true
+		s.proven = s.latest
+		s.isProven = true
 	}
 	if event.reorganizing != raft.None {
 		nemesis.OnReorganizing(now, event.reorganizing)

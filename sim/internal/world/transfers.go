@@ -53,7 +53,8 @@ func (ts *transfers) request(i int, successor raft.ServerID) {
 	if i >= len(ts.config.Faults) {
 		return // the results of the nemesis's transfers are not reported
 	}
-	now, timeout := ts.recorder.Now(), ts.config.transferTimeout()
+	now := ts.recorder.Now()
+	timeout := ts.config.transferTimeout()
 	ts.requested = append(ts.requested, transfer{
 		fault: i, successor: successor, term: ts.cluster.servers[leader].Term(),
 		deadline: now.Add(2 * timeout),

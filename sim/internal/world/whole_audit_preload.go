@@ -29,7 +29,8 @@ func (a *audit) preloadNext(after vtime.Duration) {
 }
 
 func (a *audit) onPreloaded(outcome record.Outcome) {
-	total, delay := a.claims.Preload.Keys, vtime.Duration(0)
+	total := a.claims.Preload.Keys
+	delay := vtime.Duration(0)
 	if outcome == record.OK {
 		if a.isSampled(a.preloaded) {
 			a.clients.changed[a.probe.Key] = 0

@@ -19,7 +19,8 @@ const repeatDelay = 500 * vtime.Millisecond
 // repeatStaleReads starts the audit over if there is time left, and reports whether it has. The
 // delays double, so that a lost write costs few rounds.
 func (a *audit) repeatStaleReads() bool {
-	now, limit := a.recorder.Now(), a.config.settleLimit()
+	now := a.recorder.Now()
+	limit := a.config.settleLimit()
 	elapsed := now.Sub(a.beganAt)
 	if elapsed >= limit {
 		return false
@@ -44,7 +45,9 @@ type keyHistories map[string]keyHistory
 func (h keyHistories) add(o *record.Operation, outcome record.Outcome, read string, at vtime.Time) {
 	if h != nil {
 		ended := *o
-		ended.Outcome, ended.Read, ended.ReturnedAt = outcome, read, at
+		ended.Outcome = outcome
+		ended.Read = read
+		ended.ReturnedAt = at
 		h[o.Key] = append(h[o.Key], ended)
 	}
 }
@@ -62,7 +65,8 @@ func (h keyHistory) isOutdated(value string) bool {
 		}
 	}
 	// The value is outdated if a change that has taken effect began after it was stored.
-	storedAt, changedAt := vtime.Time(0), vtime.Time(-1)
+	storedAt := vtime.Time(0)
+	changedAt := vtime.Time(-1)
 	for _, o := range h {
 		if o.Outcome == record.Differs && o.Expected == value {
 			return true

@@ -113,7 +113,8 @@ func (a *administrator) noteCall(c *call, kind frozen.Note, suffix string) {
 // act sends the action of the i-th fault. Only a nemesis repeats it.
 func (a *administrator) act(i int, receiver raft.ServerID) {
 	f := a.world.faults.Fault(i)
-	name, others := claims.Action(f.Call), a.machines.Present().Without(receiver)
+	name := claims.Action(f.Call)
+	others := a.machines.Present().Without(receiver)
 	next := cmp.Or(others.Next(receiver), others.Next(raft.None), receiver)
 	peer := cmp.Or(f.Peer, next)
 	c := call{
@@ -124,7 +125,8 @@ func (a *administrator) act(i int, receiver raft.ServerID) {
 	c.finish = func(answer *server.Answer) {
 		a.finished = append(a.finished, i)
 		a.wake(0)
-		now, retry := a.recorder.Now(), receiver
+		now := a.recorder.Now()
+		retry := receiver
 		if now.Sub(began) < a.claims.ElectionTimeout/4 { // it may not be the leader
 			retry = next
 		}

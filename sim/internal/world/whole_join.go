@@ -41,7 +41,8 @@ func (o *operator) isJoinDue(id raft.ServerID) bool {
 
 // requestJoin asks the next member to add s, once s has had time to start.
 func (o *operator) requestJoin(s *server.Server) {
-	id, now := s.ID(), o.recorder.Now()
+	id := s.ID()
+	now := o.recorder.Now()
 	started := o.world.processes.startedAt[id]
 	switch {
 	case s.State() == server.Down:
@@ -49,7 +50,8 @@ func (o *operator) requestJoin(s *server.Server) {
 	case now.Sub(started) < o.claims.ElectionTimeout:
 		o.scheduleJoin(id, started)
 	default:
-		members, timeout := o.machines.Where(hasJoined), callTimeouts*o.claims.ElectionTimeout
+		members := o.machines.Where(hasJoined)
+		timeout := callTimeouts * o.claims.ElectionTimeout
 		s.Join(members.Nth(o.joins[id].attempts%members.Len()), timeout)
 		o.joins[id].attempts++
 		o.scheduleJoin(id, now.Add(timeout)) // a crash leaves the request without a response

@@ -131,10 +131,13 @@ func revisions() (latest, compacted int64) {
 // write puts or deletes a random key.
 func write(ctx context.Context, c *etcd.Client) {
 	before, _ := revisions()
-	key, value := fmt.Sprint(prefix, rand.IntN(4)), fmt.Sprint("v", rand.Uint32())
-	ops, event := []etcd.Op{etcd.OpPut(key, value)}, "put "+key+" "+value
+	key := fmt.Sprint(prefix, rand.IntN(4))
+	value := fmt.Sprint("v", rand.Uint32())
+	ops := []etcd.Op{etcd.OpPut(key, value)}
+	event := "put " + key + " " + value
 	if rand.IntN(3) == 0 {
-		ops, event = []etcd.Op{etcd.OpDelete(key)}, "delete "+key
+		ops = []etcd.Op{etcd.OpDelete(key)}
+		event = "delete " + key
 	} else if *oldReads && rand.IntN(4) == 0 {
 		ops = append(ops, etcd.OpGet("other", etcd.WithRev(max(1, before-rand.Int64N(10)))))
 	}

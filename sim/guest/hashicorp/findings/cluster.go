@@ -47,8 +47,11 @@ func newServer(name raft.ServerID, n network) *node {
 	must(err)
 	disk := raft.NewInmemStore()
 	c := raft.DefaultConfig()
-	c.LocalID, c.LogOutput = name, io.Discard
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = time.Hour, time.Hour, timeout
+	c.LocalID = name
+	c.LogOutput = io.Discard
+	c.HeartbeatTimeout = time.Hour
+	c.ElectionTimeout = time.Hour
+	c.LeaderLeaseTimeout = timeout
 	c.CommitTimeout = 5 * time.Millisecond
 	return &node{
 		faultyTransport: &faultyTransport{tcp, name, n, make(chan bool, 100)},

@@ -13,7 +13,8 @@ import (
 // last.
 func fallenTerm() {
 	var n2Alone, n3Alone atomic.Bool
-	beats, late := make(chan bool), make(chan bool)
+	beats := make(chan bool)
+	late := make(chan bool)
 	responded, signalResponse := event()
 	n1, n2, n3, end := newCluster(func(from, to raft.ServerID, message any) bool {
 		_, isAppend := message.(*raft.AppendEntriesRequest)

@@ -43,7 +43,8 @@ func oldLeader() {
 	fmt.Println("n2 fails, and n1 reconnects.")
 	for _, s := range []*node{n1, n3} {
 		c := s.ReloadableConfig()
-		c.HeartbeatTimeout, c.ElectionTimeout = timeout, timeout
+		c.HeartbeatTimeout = timeout
+		c.ElectionTimeout = timeout
 		must(s.ReloadConfig(c))
 	}
 	for range 5 {

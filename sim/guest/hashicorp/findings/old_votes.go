@@ -12,7 +12,8 @@ import (
 // vote is for its current term (raft.go:375 in v1.7.3).
 func oldVotes() {
 	var delivered atomic.Bool
-	voted, late := make(chan bool, 2), make(chan bool)
+	voted := make(chan bool, 2)
+	late := make(chan bool)
 	heard, signalHeard := event()
 	n1, n2, n3, end := newCluster(func(from, to raft.ServerID, message any) bool {
 		_, isVote := message.(*raft.RequestVoteResponse)

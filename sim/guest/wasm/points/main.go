@@ -166,7 +166,9 @@ func goCommand(arguments ...string) *exec.Cmd {
 }
 
 func run(command *exec.Cmd) error {
-	command.Stdin, command.Stdout, command.Stderr = os.Stdin, os.Stdout, os.Stderr
+	command.Stdin = os.Stdin
+	command.Stdout = os.Stdout
+	command.Stderr = os.Stderr
 	return command.Run()
 }
 

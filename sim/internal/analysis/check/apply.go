@@ -17,7 +17,9 @@ type application struct {
 // apply the same entry at each index, with the same result.
 func (c *commitChecker) onApplied(r *record.Record, s *serverView) {
 	before := s.applied
-	s.applied, s.state, s.appliedAt = r.Index, r.State, r.At
+	s.applied = r.Index
+	s.state = r.State
+	s.appliedAt = r.At
 	c.exercised[Monotonic]++
 	if r.Index != before+1 || r.Index > s.commit {
 		c.failApplyOrder(r, s, before)

@@ -56,7 +56,8 @@ const maxMissed = 2
 func (c *logSizeChecker) reset(f family) { *c = logSizeChecker{family: f} }
 
 func (c *logSizeChecker) endIncarnation(s *serverView) {
-	c.snapshots[s.id], c.schedules[s.id] = 0, snapshotSchedule{}
+	c.snapshots[s.id] = 0
+	c.schedules[s.id] = snapshotSchedule{}
 }
 
 func (c *logSizeChecker) onBecameLeader(s *serverView) { c.led = c.led.With(s.id) }
@@ -111,7 +112,8 @@ func (c *logSizeChecker) knowsMembership(s *serverView) bool {
 // older one that it took.
 func (c *logSizeChecker) onSnapshotRestored(r *record.Record, s *serverView) {
 	schedule := &c.schedules[s.id]
-	schedule.newest, schedule.missed = r.Index, 0
+	schedule.newest = r.Index
+	schedule.missed = 0
 }
 
 func (c *logSizeChecker) onSnapshotWritten(r *record.Record, s *serverView) {
@@ -121,9 +123,12 @@ func (c *logSizeChecker) onSnapshotWritten(r *record.Record, s *serverView) {
 }
 
 func (c *logSizeChecker) onSnapshotTaken(r *record.Record, s *serverView) {
-	previous, allowed, keys := c.snapshots[s.id], c.limits.Trailing, "trailing_entries allows"
+	previous := c.snapshots[s.id]
+	allowed := c.limits.Trailing
+	keys := "trailing_entries allows"
 	if c.led.Has(s.id) {
-		allowed, keys = allowed+c.limits.Retained, "trailing_entries and retained_max allow"
+		allowed += c.limits.Retained
+		keys = "trailing_entries and retained_max allow"
 	}
 	c.snapshots[s.id] = r.Index
 	c.schedules[s.id] = snapshotSchedule{newest: r.Index, write: unwritten}

@@ -40,7 +40,8 @@ func (t *offsetList[T]) dropBefore(index raft.Index) {
 	}
 	kept := copy(t.items, t.items[index-t.base:])
 	clear(t.items[kept:]) // release references for the garbage collector
-	t.base, t.items = index, t.items[:kept]
+	t.base = index
+	t.items = t.items[:kept]
 }
 
 // dropAfter removes the items after index.

@@ -37,14 +37,16 @@ func (a *proposers) put(position raft.LogState, by requestID) {
 	if slot.requestID != (requestID{}) {
 		a.others[slot.position] = slot.requestID
 	}
-	slot.position, slot.requestID = position, by
+	slot.position = position
+	slot.requestID = by
 }
 
 // take removes and returns the request for the entry at position. It returns the zero value if
 // there is none.
 func (a *proposers) take(position raft.LogState) (by requestID) {
 	if slot := a.slot(position); slot.position == position {
-		by, slot.requestID = slot.requestID, requestID{}
+		by = slot.requestID
+		slot.requestID = requestID{}
 		return by
 	}
 	if len(a.others) > 0 {

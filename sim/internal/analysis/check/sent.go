@@ -29,7 +29,8 @@ func (c *promiseChecker) isOrdinaryAcknowledgment(r *record.Record, s *serverVie
 	if !leader.leads(r.Term) || leader.logUnknown || leader == s || r.Index == 0 {
 		return false
 	}
-	leaderLog, ownLog := leader.log.find(r.Index), s.log.find(r.Index)
+	leaderLog := leader.log.find(r.Index)
+	ownLog := s.log.find(r.Index)
 	if leaderLog == nil || ownLog == nil || *leaderLog != *ownLog {
 		return false
 	}
@@ -104,7 +105,8 @@ func (c *promiseChecker) checkAcknowledgment(r *record.Record, s *serverView) {
 // isReplacedOnDisk reports whether the log of s has the entry, but neither the log nor the snapshot
 // on its disk does.
 func (c *promiseChecker) isReplacedOnDisk(s *serverView, index raft.Index, term raft.Term) bool {
-	log, d := s.log.find(index), &s.disk.durable
+	log := s.log.find(index)
+	d := &s.disk.durable
 	return log != nil && c.tree.nodes[*log].term == term && !d.snapshotUnknown &&
 		!c.tree.hasPrefix(d.log, *log) && !c.tree.hasPrefix(d.snapshot, *log)
 }

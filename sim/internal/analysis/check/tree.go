@@ -251,7 +251,9 @@ func (t *logTree) prune(log prefix) {
 	t.moved = slices.Grow(t.moved[:0], len(t.nodes))[:len(t.nodes)]
 	clear(t.moved)
 	root := t.nodes[log]
-	root.parent, root.jump, root.next = emptyLog, emptyLog, emptyLog
+	root.parent = emptyLog
+	root.jump = emptyLog
+	root.next = emptyLog
 	t.moved[log] = baseLog
 	t.notePrunedTerms(log)
 	t.heads.reset(root.index, baseLog)

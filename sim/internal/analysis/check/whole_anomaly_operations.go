@@ -23,7 +23,8 @@ func (l *requestLog) classifyList(v *linearizability.KeyVerdict) (Anomaly, strin
 	switch v.List.Error {
 	case linearizability.Missing:
 	case linearizability.Replaced:
-		a.Kind, a.FormerKind = StaleOrLost, WriteLost
+		a.Kind = StaleOrLost
+		a.FormerKind = WriteLost
 	default:
 		return a, fmt.Sprintf("%s: %s", a.Kind, v.Message)
 	}
@@ -60,7 +61,8 @@ var listKinds = [...]AnomalyKind{
 // has read the value that it expected.
 func classifyComparison(r *wholeRequest, s *survey) (Anomaly, string) {
 	read := *r
-	read.Action, read.Read = record.Get, r.Expected
+	read.Action = record.Get
+	read.Read = r.Expected
 	w := wrongRead{wholeRequest: &read, all: s.byKey[r.Key]}
 	w.findConflicts()
 	a := Anomaly{Kind: WrongComparison, Read: r.id(), Source: w.source.id()}

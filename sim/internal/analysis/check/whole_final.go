@@ -47,8 +47,10 @@ func (c *wholeChecker) supersede(r, later *wholeRequest) {
 	}
 	r.isFenced = false
 	if r.revealsWrite {
-		r.isWitness, r.Invoked = true, c.writes[keyValue{r.Key, r.Read}].invoked
+		r.isWitness = true
+		r.Invoked = c.writes[keyValue{r.Key, r.Read}].invoked
 	} else if c.isComposite[r.Key] && r.Outcome == record.OK && r.Read != later.Read {
-		r.isWitness, r.Invoked = true, 1
+		r.isWitness = true
+		r.Invoked = 1
 	}
 }

@@ -33,7 +33,8 @@ func newWorkloadLog(h *history.History, v *workloadView) *workloadLog {
 
 // wrongReads returns a violation for each kind of anomaly, given the first failure of each key.
 func (l *workloadLog) wrongReads(failures []linearizability.KeyVerdict) (all []Violation) {
-	survey, isSeen := l.survey(), map[AnomalyKind]bool{}
+	survey := l.survey()
+	isSeen := map[AnomalyKind]bool{}
 	add := func(v *linearizability.KeyVerdict) {
 		if a := l.anomalyOf(v, &survey); !isSeen[a.Kind] {
 			isSeen[a.Kind] = true

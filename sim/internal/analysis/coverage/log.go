@@ -13,7 +13,8 @@ func (w *Watch) onEntry(r *record.Record, s *serverView) {
 	if r.Kind == record.Appended {
 		w.onAppended(r, s)
 	}
-	s.last.Index, s.last.Term = r.Index, r.EntryTerm
+	s.last.Index = r.Index
+	s.last.Term = r.EntryTerm
 }
 
 func (w *Watch) onTruncated(r *record.Record, s *serverView) {

@@ -37,7 +37,8 @@ func (p *Patterns) Reset() {
 func (p *Patterns) Observe(records []record.Record) {
 	for i := range records {
 		r := &records[i]
-		current, at := symbol(r), r.Server
+		current := symbol(r)
+		at := r.Server
 		if record.Kind(current) == record.Delivered { // see [ServerOf]
 			at = r.Peer
 		}

@@ -91,7 +91,8 @@ func (h *History) callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall,
 			return nil, err
 		}
 		seq++
-		process, event := plainText(op.Get("process")), op.Get("type")
+		process := plainText(op.Get("process"))
+		event := op.Get("type")
 		if process == "" || event == nil {
 			return nil, fmt.Errorf("line %d: invalid operation; want a map with :process, :type, "+
 				":f, and :value", op.Line)
@@ -159,7 +160,8 @@ func isNemesis(op *edn.Value, hasOpenCall bool) bool {
 	if isNumber(process) {
 		return false
 	}
-	event, name := op.Get("type").Text, nameOf(op)
+	event := op.Get("type").Text
+	name := nameOf(op)
 	isRequest := hasOpenCall || event == "invoke" || functionNamed(name) != "" ||
 		event == "ok" && isClientFunction(name)
 	return !isRequest || strings.Contains(strings.ToLower(process), "nemesis")
@@ -198,7 +200,8 @@ func parseInvocation(op *edn.Value, seq uint64) (jepsenCall, error) {
 
 // finish updates c from its completion map.
 func (c *jepsenCall) finish(op *edn.Value, outcome record.Outcome, seq uint64) {
-	c.op.Outcome, c.succeeded = outcome, outcome == record.OK
+	c.op.Outcome = outcome
+	c.succeeded = outcome == record.OK
 	c.returnName, c.returnKey = nameOf(op), keyField(op)
 	if v := op.Get("value"); v != nil {
 		c.returnValue = *v
@@ -265,7 +268,8 @@ func (s valueShape) split(v *edn.Value) (key string, value *edn.Value, ok bool) 
 		if value == nil {
 			return "", nil, false
 		}
-		key, v = plainText(&v.Items[0]), value
+		key = plainText(&v.Items[0])
+		v = value
 	}
 	if s.versioned && !isNil(v) {
 		v = second(v)
@@ -282,7 +286,8 @@ func (s valueShape) keyOf(c *jepsenCall) string {
 // readLock fills in c.op for a lock call. Hazelcast's Jepsen tests report which client holds the
 // lock. If a history does not, any client may release the lock.
 func (s valueShape) readLock(c *jepsenCall) error {
-	c.op.Action, c.op.Value = record.Acquire, record.Somebody
+	c.op.Action = record.Acquire
+	c.op.Value = record.Somebody
 	if c.function == "release" {
 		c.op.Action = record.Release
 	}

@@ -54,14 +54,16 @@ func (h *History) classifyKeys(calls []jepsenCall, s valueShape) map[string]*key
 		hasAppends = hasAppends || k.hasAppend
 		hasStrings = hasStrings || k.getsEmptyString || k.getsString && k.hasAppend
 	}
-	h.Tokens, h.Initials = splitList, map[string]keymodel.State{}
+	h.Tokens = splitList
+	h.Initials = map[string]keymodel.State{}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		k := keys[key]
 		switch {
 		case hasAppends && hasStrings && k.isString():
 			k.kind, h.Initials[key] = stringKey, keymodel.Holding("")
 		case k.isList() && (hasAppends || h.isOfWorkload):
-			k.kind, h.Initials[key] = listKey, keymodel.State{}
+			k.kind = listKey
+			h.Initials[key] = keymodel.State{}
 		default:
 			k.kind = registerKey
 		}
@@ -85,7 +87,8 @@ func (k *keyUse) note(c *jepsenCall, s valueShape) {
 	case value.Kind == edn.Sequence:
 		k.readsList, k.readsEmptyList = true, k.readsEmptyList || len(value.Items) == 0
 	case value.Kind == edn.String && c.name == "get":
-		k.getsString, k.getsEmptyString = true, k.getsEmptyString || value.Text == ""
+		k.getsString = true
+		k.getsEmptyString = k.getsEmptyString || value.Text == ""
 	}
 }
 

@@ -84,7 +84,8 @@ func (k *keyUse) read(c *jepsenCall, s valueShape) error {
 	}
 	err := s.read(c, k.kind)
 	if k.limit != nil && (err != nil || k.mayBeOtherType(&c.op)) {
-		k.limit, err = c, nil
+		k.limit = c
+		err = nil
 	}
 	return err
 }
@@ -117,7 +118,8 @@ func (h *History) admit(c *jepsenCall, key string, k *keyUse) {
 			h.firstLimit = describeLimit(key, k.limit)
 		}
 		// A change that is in progress at the limit may explain the responses before it.
-		c.pos.isLeftOut, c.op.Outcome = true, record.Unknown
+		c.pos.isLeftOut = true
+		c.op.Outcome = record.Unknown
 	}
 	if !k.isBeyond(c.op.Invoked) {
 		h.add("process "+c.process, c.pos, c.op)
@@ -138,7 +140,8 @@ func (h *History) countOf(name string) *Count {
 	const namesMax = 100 // the others share the last entry
 	i := slices.IndexFunc(h.Counts, func(n Count) bool { return n.Function == name })
 	if i < 0 && len(h.Counts) == namesMax {
-		i, h.Counts[namesMax-1].Function = namesMax-1, "others"
+		i = namesMax - 1
+		h.Counts[namesMax-1].Function = "others"
 	} else if i < 0 {
 		i = len(h.Counts)
 		h.Counts = append(h.Counts, Count{Function: name})

@@ -33,7 +33,8 @@ func (h *History) extractPendingClears() {
 // admitClear lets the next pending clear take effect in current if o needs it. It reports whether o
 // can follow the clears that have taken effect.
 func (s *search) admitClear(current *state, o *record.Operation, known certainty) bool {
-	used, end := int(current.cleared), uint64(forever)
+	used := int(current.cleared)
+	end := uint64(forever)
 	if known == effectReturned {
 		end = o.Returned
 	}

@@ -69,7 +69,9 @@ func (t *attempts) take(req request) (a attempt) {
 // put adds a request that is not in t.
 func (t *attempts) put(req request, a attempt) {
 	if p := &t.byClient[req.client%uint32(len(t.byClient))]; !p.used {
-		p.used, p.request, p.attempt = true, req, a
+		p.used = true
+		p.request = req
+		p.attempt = a
 	} else {
 		t.others[req] = a
 	}
@@ -86,7 +88,8 @@ func (a *idleMeter) reset() {
 
 // markReady records that the leader is able to respond from now on.
 func (a *idleMeter) markReady(now vtime.Time) {
-	a.readySince, a.firstRequest = now, vtime.Never
+	a.readySince = now
+	a.firstRequest = vtime.Never
 	if a.open[a.leader] > 0 {
 		a.firstRequest = now
 	}
@@ -96,7 +99,8 @@ func (a *idleMeter) markReady(now vtime.Time) {
 // request. It does not yet see leader changes at the virtual time of r.
 func (a *idleMeter) observe(r *record.Record) (began beginning) {
 	if r.Kind == record.Crashed {
-		a.open[r.Server], a.crashed[r.Server] = 0, r.Event
+		a.open[r.Server] = 0
+		a.crashed[r.Server] = r.Event
 		return beginning{}
 	}
 	req := request{r.Client, r.Operation}

@@ -32,16 +32,19 @@ func (l *Load) Observe(r *record.Record) {
 	case record.Invoked:
 		l.Sent++
 		if l.Sent == 1 {
-			l.first, l.from = r.At, r.At
+			l.first = r.At
+			l.from = r.At
 		}
 		l.from = min(l.from, DueAt(r)) // otherwise, a backlog would raise the throughput
 	case record.Returned:
-		l.ended, l.last = l.ended+1, r.At
+		l.ended++
+		l.last = r.At
 		if r.Outcome.Answered() && !l.hasHealed {
 			l.Served++
 		}
 	case record.Healed:
-		l.hasHealed, l.healedAt = true, r.At
+		l.hasHealed = true
+		l.healedAt = r.At
 	case record.Finished:
 		l.Unsent = int(r.Unsent)
 		l.from = min(l.from, DueAt(r)) // the first arrival, whose wait for startup is no latency

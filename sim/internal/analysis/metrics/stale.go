@@ -66,8 +66,10 @@ func (a *staleMeter) reset() { *a = staleMeter{ages: a.ages[:0]} }
 // startLog computes the ages of the responses so far and discards the state of the log.
 func (a *staleMeter) startLog() {
 	a.computeAges()
-	a.commits, a.applied = nil, 0
-	a.changes, a.known = map[string][]raft.Index{}, map[clientKey]raft.Index{}
+	a.commits = nil
+	a.applied = 0
+	a.changes = map[string][]raft.Index{}
+	a.known = map[clientKey]raft.Index{}
 	a.knownAtStart = map[request]raft.Index{}
 }
 

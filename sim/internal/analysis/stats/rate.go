@@ -15,12 +15,15 @@ const Z95 = 1.959963984540054
 // the number in which it occurred (hits). The argument deviations is the z-score for the confidence
 // level; see [Z95].
 func Wilson(hits, runs uint64, deviations float64) (low, high float64) {
-	z, f, n := deviations, float64(hits), float64(runs)
+	z := deviations
+	f := float64(hits)
+	n := float64(runs)
 	// The float64 conversions prevent fused multiply-add, which would make the low bits depend on
 	// the machine.
 	spread := float64(f*(n-f))/n + z*z/4
 	half := float64(z * math.Sqrt(spread))
-	center, denominator := f+z*z/2, n+z*z
+	center := f + z*z/2
+	denominator := n + z*z
 	return max(center-half, 0) / denominator, min((center+half)/denominator, 1)
 }
 

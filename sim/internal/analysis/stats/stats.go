@@ -84,7 +84,8 @@ func CriticalT(alpha float64, freedom int) float64 {
 // integer degrees of freedom (Abramowitz and Stegun, 26.7.3 and 26.7.4).
 func tailProbability(t float64, freedom int) float64 {
 	n := float64(freedom)
-	cosine, sine := math.Sqrt(n/(n+t*t)), t/math.Sqrt(n+t*t)
+	cosine := math.Sqrt(n / (n + t*t))
+	sine := t / math.Sqrt(n+t*t)
 	odd := freedom%2 == 1
 	term, first := 1.0, 2
 	if odd {

@@ -51,7 +51,8 @@ func (p *Progress) isLockstep() bool {
 		return false
 	}
 	times := l.servers[voters[0]].campaigns
-	newest, oldest := times[0], times[lockstepMin-1]
+	newest := times[0]
+	oldest := times[lockstepMin-1]
 	// A server may sync its vote before it reports its role, so allow a tenth of a timeout. Without
 	// roles, that would also match a reply that has waited for the disk.
 	var tolerance vtime.Duration

@@ -218,7 +218,8 @@ func (p *Progress) serverLines() (lines []string) {
 		record.BecameCandidate: "candidate", record.BecameLeader: "leader",
 	}
 	for _, id := range p.log.expected() {
-		s, line := &p.log.servers[id], id.String()+": "
+		s := &p.log.servers[id]
+		line := id.String() + ": "
 		if s.role.Kind != 0 {
 			line += p.log.vocab.Sprintf("%s in %v since %s; ", roles[s.role.Kind], s.role.Term,
 				Seconds(s.role.At))

@@ -55,7 +55,8 @@ func (l *Log) SetApart(id raft.ServerID, event uint64, idSize int) {
 		case last == nil && (s.Event < event || s.isReturn): // a late reply already has both
 			return
 		case last == nil && s.Kind == record.Delivered && s.Peer == id:
-			last, s.isApart = s, true
+			last = s
+			s.isApart = true
 		case last != nil && s.Kind == record.Sent && s.Server == id && s.Peer == last.Server &&
 			len(last.payload) >= idSize && strings.HasPrefix(s.payload, last.payload[:idSize]):
 			last.answers = s
@@ -111,7 +112,8 @@ func (l *Log) collect(
 		}
 		if link.lines == 0 || link.isApart || description != all[link.current].Description {
 			if link.lines == size.perLink || link.lines > 0 && len(all) >= size.total {
-				link.isFull, isComplete = true, false
+				link.isFull = true
+				isComplete = false
 				continue
 			}
 			link.lines, link.current = link.lines+1, len(all)
@@ -126,7 +128,9 @@ func (l *Log) collect(
 
 func (s *Series) add(next *step, position int) {
 	if s.Count == 0 || position < s.position {
-		s.First, s.SentAt, s.position = next.At, next.sentAt, position
+		s.First = next.At
+		s.SentAt = next.sentAt
+		s.position = position
 	}
 	s.Count++
 	s.Last = max(s.Last, next.At)

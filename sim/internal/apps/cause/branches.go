@@ -71,7 +71,8 @@ const (
 // proof uses model checking to find the earliest event after which the failure is inevitable. It
 // works backward from the violation until a proof fails or it reaches event number earliest.
 func (f *finder) proof(s *scenario.Scenario, earliest uint64) (p Proof) {
-	last, rule := f.first.Event, explore.Rule(f.first.Check.String())
+	last := f.first.Event
+	rule := explore.Rule(f.first.Check.String())
 	for event := last - 1; event >= max(1, earliest) && last-event <= provedMax; event-- {
 		halted, _, err := f.observer.Halt(s, f.seed, event)
 		if err != nil || f.shouldStop() {

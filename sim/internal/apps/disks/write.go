@@ -122,7 +122,8 @@ func writeFile(out *os.Root, root string, f *server.File, links map[string]strin
 // argument links maps the path of each link on the machine to its target.
 func confinedTarget(link *server.File, links map[string]string) string {
 	const hopsMax = 40 // as on Linux
-	at, names := link.Path, []string(nil)
+	at := link.Path
+	names := []string(nil)
 	follow := func(target string) {
 		at = path.Dir(at)
 		names = append(strings.Split(target, "/"), names...)

@@ -102,7 +102,8 @@ func (e *event) effects() (all []string) {
 	add := func(format string, arguments ...any) {
 		all = append(all, fmt.Sprintf(format, arguments...))
 	}
-	before, after := e.before, e.after
+	before := e.before
+	after := e.after
 	switch {
 	case after.Role != before.Role:
 		add("becomes %v in term %d", after.Role, after.CurrentTerm)

@@ -87,7 +87,8 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the file is corrupt: %w", err)
 	}
-	head.Scope.From, head.Scope.start = string(head.From), scope.start
+	head.Scope.From = string(head.From)
+	head.Scope.start = scope.start
 	if head.Scope != *scope {
 		return nil, fmt.Errorf("the saved search has a different scope: %v", &head.Scope)
 	}

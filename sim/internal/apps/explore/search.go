@@ -166,7 +166,8 @@ func (h *shard) expand() {
 	for i := range h.found {
 		h.found[i] = h.found[i][:0]
 	}
-	h.mayCompute, h.deferred = false, h.deferred[:0]
+	h.mayCompute = false
+	h.deferred = h.deferred[:0]
 	for end := min(h.level, h.expanded+batchSize); h.expanded < end; h.expanded++ {
 		if !h.states[h.expanded].Covered {
 			h.expandState(h.expanded)
@@ -185,7 +186,8 @@ func (h *shard) expandDeferred() {
 
 // expandState computes the successors of h.states[at], or defers the state if a step is missing.
 func (h *shard) expandState(at int) {
-	h.successors, h.missed = h.successors[:0], false
+	h.successors = h.successors[:0]
+	h.missed = false
 	from := &h.states[at].State
 	h.moves(from, func(m move, s *step) {
 		r := searchNode{State: h.after(from, m, s), Shard: h.number, Move: m, From: uint32(at)}

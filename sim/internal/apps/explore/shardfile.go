@@ -42,7 +42,9 @@ func (h *shard) write(out *bufio.Writer) {
 // read decodes the states of a shard.
 func (h *shard) read(r *bufio.Reader) error {
 	in := varintReader{r: r}
-	h.states, h.uncovered, h.maximal = nil, 0, map[cluster][]uint32{}
+	h.states = nil
+	h.uncovered = 0
+	h.maximal = map[cluster][]uint32{}
 	h.expanded, h.level = int(in.next()), int(in.next())
 	for count := in.next(); count > 0 && in.err == nil; count-- {
 		h.states = append(h.states, in.node())

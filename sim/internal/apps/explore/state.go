@@ -59,7 +59,8 @@ func (e *explorer) step(in input) *step {
 // the number of the command. For a read, it is the number of entries committed so far. For other
 // actions, it is m.To.
 func (s *stepTable) input(from *state, m move) input {
-	c, number := &from.Cluster, int(m.To)
+	c := &from.Cluster
+	number := int(m.To)
 	switch m.Act {
 	case 0:
 		return s.arrival(c, from.Messages[m.At])
@@ -101,7 +102,8 @@ func (e *explorer) moves(from *state, visit func(m move, s *step)) {
 
 // after returns the state after a move.
 func (e *explorer) after(from *state, m move, s *step) state {
-	c, target := from.Cluster, int(m.At)
+	c := from.Cluster
+	target := int(m.At)
 	messages := make([]uint32, 0, len(from.Messages)+len(s.sent))
 	messages = append(messages, from.Messages...)
 	if m.Act == 0 {

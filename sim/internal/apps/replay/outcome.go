@@ -114,10 +114,14 @@ func (o Outcome) Compare(saved scenario.Saved, r *lab.Result) *lab.Comparison {
 		c = &lab.Comparison{Version: saved.Version, Failure: saved.Failure, SameFailure: true}
 		c.Identity = saved.Identity
 	}
-	c.SimilarRuns, c.SimilarUnmet, c.Similar = o.Runs, o.Unmet, o.Failing != nil
+	c.SimilarRuns = o.Runs
+	c.SimilarUnmet = o.Unmet
+	c.Similar = o.Failing != nil
 	if saved.Symptom != "" {
-		c.Symptom, c.Identity = saved.Symptom, saved.Identity
-		c.Original, c.SimilarPassed = o.isOriginal, o.Passed
+		c.Symptom = saved.Symptom
+		c.Identity = saved.Identity
+		c.Original = o.isOriginal
+		c.SimilarPassed = o.Passed
 	}
 	return c
 }

@@ -15,7 +15,10 @@ func RestoreHints(dir string, r *lab.Result) error {
 	if err != nil {
 		return err
 	}
-	r.Hints, r.Caveats, r.Spared, r.NeverBegun = nil, nil, nil, nil
+	r.Hints = nil
+	r.Caveats = nil
+	r.Spared = nil
+	r.NeverBegun = nil
 	type faults struct{ Spared any }
 	return json.Unmarshal(data, &struct {
 		Hints, Caveats any

@@ -32,9 +32,13 @@ func restoreBlackBox(c, old *world.Config) {
 	if !c.Server.IsBlackBox() {
 		return
 	}
-	to, from := &c.Server, &old.Server
-	c.Settle, to.Settings, to.Env = old.Settle, from.Settings, from.Env
-	to.Heartbeat, to.ElectionTimeout = from.Heartbeat, from.ElectionTimeout
+	to := &c.Server
+	from := &old.Server
+	c.Settle = old.Settle
+	to.Settings = from.Settings
+	to.Env = from.Env
+	to.Heartbeat = from.Heartbeat
+	to.ElectionTimeout = from.ElectionTimeout
 	to.CandidateTimeout = from.CandidateTimeout
 }
 
@@ -44,7 +48,8 @@ func (h *shrinker) isFair(s *scenario.Scenario) bool {
 	if h.first.Scenario == nil || !s.Cluster.Server.IsBlackBox() {
 		return true
 	}
-	old, c := &h.first.Scenario.Cluster, &s.Cluster
+	old := &h.first.Scenario.Cluster
+	c := &s.Cluster
 	if c.Servers != old.Servers && !keepsSize(s) {
 		return false
 	}

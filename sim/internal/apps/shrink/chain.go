@@ -17,15 +17,19 @@ func (h *shrinker) chainFaults() {
 		if !h.best.Scenario.Cluster.Faults[i].AtMoment() {
 			continue
 		}
-		mostRobust, bestScore := h.best, h.robustness(h.best.Scenario)
+		mostRobust := h.best
+		bestScore := h.robustness(h.best.Scenario)
 		for _, when := range h.precedingEvents(uint64(i + 1)) {
 			s := h.best.Scenario.Copy()
 			f := &s.Cluster.Faults[i]
-			f.At, f.When, f.Wait = 0, when, 0
+			f.At = 0
+			f.When = when
+			f.Wait = 0
 			before := h.best
 			if h.try(s) {
 				if score := h.robustness(s); score > bestScore {
-					mostRobust, bestScore = h.best, score
+					mostRobust = h.best
+					bestScore = score
 				}
 			}
 			h.best = before

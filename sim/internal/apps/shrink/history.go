@@ -48,7 +48,8 @@ func (run *history) aftermath() vtime.Duration {
 
 // observe reruns the current case and returns its history.
 func (h *shrinker) observe() *history {
-	c, v := &h.best.Scenario.Cluster, &h.best.Violation
+	c := &h.best.Scenario.Cluster
+	v := &h.best.Violation
 	run := &history{end: min(v.At, vtime.Time(c.Duration)), unit: timeUnit(c)}
 	all := make([]injection, len(c.Faults))
 	leader := raft.None

@@ -19,8 +19,10 @@ func (h *shrinker) singleFault() (found bool) {
 	for _, f := range c.Faults {
 		for _, timed := range withTriggers(f) {
 			s := h.best.Scenario.Copy()
-			s.Cluster.Faults, s.Cluster.Network.Exceptions = []fault.Fault{timed}, nil
-			s.Cluster.Client.Script, s.Cluster.Client.Requests = nil, 0
+			s.Cluster.Faults = []fault.Fault{timed}
+			s.Cluster.Network.Exceptions = nil
+			s.Cluster.Client.Script = nil
+			s.Cluster.Client.Requests = 0
 			s.Cluster.Client.Plan = client.Plan{}
 			if h.try(s) {
 				return true
@@ -34,7 +36,9 @@ func (h *shrinker) singleFault() (found bool) {
 // kind in triggerKinds.
 func withTriggers(f fault.Fault) []fault.Fault {
 	all := []fault.Fault{f}
-	f.At, f.After, f.Wait = 0, "", 0
+	f.At = 0
+	f.After = ""
+	f.Wait = 0
 	for _, nth := range []uint32{1, 2} {
 		for _, kind := range triggerKinds {
 			f.When = coverage.Condition{What: coverage.OfKind(kind), Nth: nth}

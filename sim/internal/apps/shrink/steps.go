@@ -65,13 +65,16 @@ func (l *stepLog) observe(r *record.Record) {
 	}
 	switch r.Kind {
 	case record.Started, record.Restarted, record.BecameFollower:
-		s.role, s.term = raft.Follower, r.Term
+		s.role = raft.Follower
+		s.term = r.Term
 	case record.BecamePreCandidate:
 		s.role = raft.PreCandidate
 	case record.BecameCandidate:
-		s.role, s.term = raft.Candidate, r.Term
+		s.role = raft.Candidate
+		s.term = r.Term
 	case record.BecameLeader:
-		s.role, s.term = raft.Leader, r.Term
+		s.role = raft.Leader
+		s.term = r.Term
 	case record.Appended, record.Truncated:
 		s.last = r.Index
 	}

@@ -81,7 +81,8 @@ func (h *shrinker) tryWithoutFaults() bool {
 	if s == nil {
 		return false
 	}
-	c, old := &s.Cluster, &h.best.Scenario.Cluster
+	c := &s.Cluster
+	old := &h.best.Scenario.Cluster
 	c.Clients = 0
 	restoreBlackBox(c, old)
 	c.Network.Latency = old.Network.Latency
@@ -132,7 +133,9 @@ func (h *shrinker) isAtGoal() bool {
 // to shrink.
 func (h *shrinker) sampleVariants(v *variants) {
 	for left := roundRuns; left > 0 && !h.stopped; {
-		lines, spent, layout := h.best.Lines(), h.spent, v.nextLayout(&h.best)
+		lines := h.best.Lines()
+		spent := h.spent
+		layout := v.nextLayout(&h.best)
 		runs, failed := h.tryVariant(v, layout)
 		v.spent[layout] += max(h.spent-spent, minVariantEvents)
 		left -= max(runs, 1)
@@ -172,7 +175,8 @@ func (h *shrinker) tryVariant(v *variants, l layout) (runs int, failed bool) {
 		if nextSteps == nil {
 			continue
 		}
-		runs, failed = runs+1, nextFailed
+		runs++
+		failed = nextFailed
 		if v.oneIn(6) {
 			base, steps = next, nextSteps
 		}

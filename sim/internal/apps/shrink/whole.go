@@ -31,7 +31,9 @@ func (h *shrinker) shrinkWhole() {
 			return
 		}
 	}
-	h.first, h.best, h.smallest = original, original, original
+	h.first = original
+	h.best = original
+	h.smallest = original
 	h.shrinkThreaded()
 }
 
@@ -41,7 +43,8 @@ func (h *shrinker) shortenCrashLoop() bool {
 	if h.best.Violation.Check != check.Liveness {
 		return false
 	}
-	restarts, isHealed := vtime.Duration(0), false
+	restarts := vtime.Duration(0)
+	isHealed := false
 	stop := lab.AfterEvent(h.best.Violation.Event)
 	h.observer.RunUntil(h.best.Scenario, h.best.Seed, stop, func(r *record.Record) {
 		isHealed = isHealed || r.Kind == record.Healed
@@ -72,7 +75,8 @@ func (h *shrinker) dropLateFaults() {
 	starts = slices.Compact(starts)
 	passes, fails := 0, len(starts) // the numbers of starts with which the case does so
 	for fails-passes > 1 && !h.stopped {
-		count, s := (passes+fails)/2, h.best.Scenario.Copy()
+		count := (passes + fails) / 2
+		s := h.best.Scenario.Copy()
 		s.Cluster.Faults = nil
 		isEarly := func(f *injection) bool { return f.actual.At < starts[count] }
 		for _, f := range world.Filter(run.faults, isEarly) {

@@ -32,7 +32,8 @@ func (t *textWriter) profile(p *gocover.Profile) {
 		return
 	}
 	t.entry("statements", "%d of %d ran (%s%%)", covered, all, percent(covered, all))
-	funcs, label := p.Unreached(), "never ran"
+	funcs := p.Unreached()
+	label := "never ran"
 	slices.SortStableFunc(funcs, func(a, b gocover.Func) int { return rank(a) - rank(b) })
 	for i, f := range funcs {
 		if i == funcsMax {

@@ -199,7 +199,9 @@ func (hs *Benchmark) searchFor(b *Bug, strategy string) (h Search, err error) {
 	case Storms:
 		*rotation = scenarios.Storms()
 	case All:
-		h.Stages, h.Detections, h.Time = blindStages(), 1, blindTimeMax
+		h.Stages = blindStages()
+		h.Detections = 1
+		h.Time = blindTimeMax
 	default:
 		*rotation = []string{strategy}
 	}
@@ -214,12 +216,15 @@ const blindTimeMax = time.Minute
 // other scenarios are less random, so a few seeds cover most of their behavior.
 func blindStages() (stages []Stage) {
 	const few, rare = 3, 64
-	stress, others := scenarios.Storms(), scenarios.Sound()[len(scenarios.Storms()):]
-	first, next := uint64(1), uint64(1)
+	stress := scenarios.Storms()
+	others := scenarios.Sound()[len(scenarios.Storms()):]
+	first := uint64(1)
+	next := uint64(1)
 	for seeds := uint64(16); seeds <= 4096; seeds *= 4 {
 		otherSeeds := max(few, seeds/rare)
 		stages = append(stages, Stage{stress, first, seeds}, Stage{others, next, otherSeeds})
-		first, next = first+seeds, next+otherSeeds
+		first += seeds
+		next += otherSeeds
 	}
 	return append(stages, Stage{stress, first, 0})
 }

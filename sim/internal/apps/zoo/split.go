@@ -22,7 +22,9 @@ type funcBody struct {
 // Matching brackets suffices for this. Using go/parser would add two seconds to the first build of
 // the program.
 func splitFunctions(source string) (f splitFile) {
-	items, start, end := topLevelItems(source), 0, 0
+	items := topLevelItems(source)
+	start := 0
+	end := 0
 	for i, item := range items {
 		if item.token != token.SEMICOLON {
 			continue

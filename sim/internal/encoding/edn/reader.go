@@ -255,7 +255,8 @@ func hidesOperation(source string) bool {
 }
 
 func (r *reader) readString() (Value, error) {
-	v, start := Value{Kind: String}, *r
+	v := Value{Kind: String}
+	start := *r
 	r.skip(1)
 	var b strings.Builder
 	for {

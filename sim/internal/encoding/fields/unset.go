@@ -57,7 +57,8 @@ func UnsetOnDisk(writer, file string) []string {
 func Dropped(original, mirror any, file string) []string {
 	var lacking []string
 	has := map[string]bool{}
-	from, to := reflect.TypeOf(original), reflect.TypeOf(mirror)
+	from := reflect.TypeOf(original)
+	to := reflect.TypeOf(mirror)
 	for i := range to.NumField() {
 		has[to.Field(i).Name] = true
 	}

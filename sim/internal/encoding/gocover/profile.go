@@ -73,7 +73,8 @@ type Func struct {
 // Unreached returns the functions that no run has entered, largest first. It omits empty functions
 // and those of generated files.
 func (p *Profile) Unreached() (funcs []Func) {
-	sizes, entered := map[Func]int{}, map[Func]bool{}
+	sizes := map[Func]int{}
+	entered := map[Func]bool{}
 	for _, b := range p.blocks {
 		f := Func{Name: b.Func, File: b.File, Line: b.FuncLine}
 		sizes[f] += b.Statements

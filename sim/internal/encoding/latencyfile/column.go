@@ -150,7 +150,8 @@ func unitIn(name string) (unit vtime.Duration) {
 // unit returns the unit of a column, taken from its name, the row below the header, or the hint. It
 // returns 0 if there is none, and an error if the hint contradicts the file.
 func (h *tableHead) unit(column int, hint Hint) (vtime.Duration, *Problem) {
-	declared, hinted := unitIn(h.name(column)), unitOf(hint.Unit)
+	declared := unitIn(h.name(column))
+	hinted := unitOf(hint.Unit)
 	if declared == 0 && len(h.rows) > 0 && column < len(h.rows[0]) {
 		declared = unitOf(h.rows[0][column])
 	}

@@ -32,7 +32,8 @@ func (c *cells) tooMany() bool { return len(c.cells)+len(c.errs) > random.MaxVal
 
 // durations parses all cells and returns their values and errors.
 func (c *cells) durations() (values []vtime.Duration, errs []Problem) {
-	decimal, bare := c.decimal(), 0
+	decimal := c.decimal()
+	bare := 0
 	values = make([]vtime.Duration, len(c.cells))
 	for i, cell := range c.cells {
 		d, problem := c.parseDuration(cell.text, decimal)
@@ -217,11 +218,13 @@ func decimalMark(text string) byte {
 	if at < 0 {
 		return 0
 	}
-	mark, other := text[at], byte(',')
+	mark := text[at]
+	other := byte(',')
 	if mark == ',' {
 		other = '.'
 	}
-	before, after := text[:at], text[at+1:]
+	before := text[:at]
+	after := text[at+1:]
 	digits := leadingDigits(after)
 	switch {
 	case strings.IndexByte(before, other) >= 0:

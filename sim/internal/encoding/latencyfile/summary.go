@@ -54,7 +54,8 @@ func (h *tableHead) checkSummary(durations int) *Problem {
 
 // numbersRows reports whether a column counts up by one in most rows. Lost measurements leave gaps.
 func (h *tableHead) numbersRows(column int) bool {
-	steps, next := 0, -1
+	steps := 0
+	next := -1
 	for _, row := range h.rows {
 		n, err := strconv.Atoi(row[min(column, len(row)-1)])
 		if err != nil {

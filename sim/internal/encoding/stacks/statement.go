@@ -46,7 +46,8 @@ func FailingStatement(message string) (text, place string) {
 	if m == nil {
 		return message, ""
 	}
-	text, ending := m[1], m[2]
+	text = m[1]
+	ending := m[2]
 	if deliberateEnding.MatchString(ending) {
 		text, place = lastWords(text, ending)
 	} else {
@@ -67,11 +68,15 @@ func lastWords(output, ending string) (text, place string) {
 		return output + "; " + ending, ""
 	}
 	if m := cAssertion.FindStringSubmatch(output); m != nil {
-		earlier, assertion, condition, function := m[1], m[2], m[3], m[4]
+		earlier := m[1]
+		assertion := m[2]
+		condition := m[3]
+		function := m[4]
 		if condition != "0" && condition != "false" && !helper.MatchString(function) {
 			return assertion, ""
 		}
-		output, ending = earlier, assertion+"; "+ending
+		output = earlier
+		ending = assertion + "; " + ending
 	}
 	// Several bugs may end in one abort() or assert(0). Only the last line and the calls differ.
 	lines := strings.Split(output, "; ")

@@ -92,7 +92,8 @@ func (r *Reader) assign(root *Node, a Assignment, order int) {
 			`protect it from the shell with single quotes, as in 'workload.keys=["a", "b"]'`)
 		return
 	}
-	of, fields := root, r.Top
+	of := root
+	fields := r.Top
 	last := len(path) - 1
 	for i, step := range path[:last] {
 		if m := MemberNamed(fields, step.Key); m != nil && m.Form.isArray && path[i+1].Key != "" {
@@ -261,7 +262,8 @@ func (n *Node) put(at Position, s pathStep, c *Node) bool {
 		n.Children = nil
 		n.byKey = nil
 		n.Text = ""
-		n.At, n.ValueAt = at, at
+		n.At = at
+		n.ValueAt = at
 	}
 	if old := n.Child(s.Key); old != nil {
 		c.index = old.index

@@ -17,7 +17,8 @@ func Data(longest int) ValueKind[string] {
 			Integer[int](1, int64(longest)), func(d *escapedData) *int { return &d.size }),
 	}, nil)
 	k := ValueKind[string]{Write: quoteData}
-	k.Want, k.Example = "a string or {bytes, size}", Text.Example
+	k.Want = "a string or {bytes, size}"
+	k.Example = Text.Example
 	k.Schema = JSONSchema{"anyOf": []JSONSchema{
 		{"type": "string", "maxLength": longest}, SchemaOf(table.Form),
 	}}

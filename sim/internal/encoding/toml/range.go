@@ -29,7 +29,9 @@ func (n *Node) expandRanges(f *Form) {
 
 func (n *Node) expandRange(text string) {
 	from, to, _ := strings.Cut(text, rangeSeparator)
-	n.Shape, n.Value, n.definedBy = Table, nil, byValue
+	n.Shape = Table
+	n.Value = nil
+	n.definedBy = byValue
 	for _, end := range []struct{ key, value string }{{low, from}, {high, to}} {
 		c := parseValue(n.ValueAt, strings.TrimSpace(end.value))
 		if c == nil || c.Shape != Scalar {

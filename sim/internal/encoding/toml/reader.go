@@ -65,7 +65,8 @@ func (r *Reader) CheckOverridden(root *Node, set []Assignment, read func()) {
 	r.SkipCrossChecks = true
 	read()
 	r.SkipCrossChecks = false
-	r.hidden, r.Errors = r.Errors, nil
+	r.hidden = r.Errors
+	r.Errors = nil
 }
 
 // ShouldCrossCheck reports whether consistency checks should run on the table n, which is nil if

@@ -87,7 +87,8 @@ func (w *Writer) Remark(text string) { w.remark = text }
 func (w *Writer) Header(text string) {
 	w.element++
 	if text != w.table {
-		w.table, w.element = text, 0
+		w.table = text
+		w.element = 0
 	}
 }
 
@@ -105,7 +106,8 @@ func (w *Writer) LineAbout(key, value string, n *Node, about string) {
 		Remark: w.remark, Comment: origins(n) + about,
 	})
 	w.Defaulted = append(w.Defaulted, n == nil)
-	w.NextComment, w.remark = "", ""
+	w.NextComment = ""
+	w.remark = ""
 }
 
 // File formats settings as a TOML file.

@@ -36,7 +36,8 @@ func (v *jsonString) parse(from []byte) (problem string) {
 	}
 	// Package json has replaced each unpaired surrogate, so decode the text between them.
 	var s []byte
-	contents, start := from[1:len(from)-1], 0
+	contents := from[1 : len(from)-1]
+	start := 0
 	for _, m := range escape.FindAllSubmatchIndex(contents, -1) {
 		if m[2] >= 0 {
 			b, _ := strconv.ParseUint(string(contents[m[2]:m[3]]), 16, 8)

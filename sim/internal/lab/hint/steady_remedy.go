@@ -40,7 +40,8 @@ func (p *repetition) remedy(l steadyLimit, twin *client.Config) *Hint {
 		}
 	}
 
-	start, stop := twin.Plan.Start, twin.Plan.Stop
+	start := twin.Plan.Start
+	stop := twin.Plan.Stop
 	ownStop := min(own.Plan.Stop, vtime.Time(p.s.Cluster.Duration))
 	add(&set, start != own.Plan.Start, fmt.Sprintf(`start = "%v"`, start.Sub(0)))
 	add(&set, stop != ownStop, fmt.Sprintf(`stop = "%v"`, stop.Sub(0)))

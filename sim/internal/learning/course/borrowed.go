@@ -51,14 +51,16 @@ func FindLink(path string, class []string, asked int) (v Verdict, found bool) {
 			v.Failure = borrowed(files[i], other)
 		}
 	}
-	v.Name, v.UpTo = path, asked
+	v.Name = path
+	v.UpTo = asked
 	return v, v.Failure != nil
 }
 
 // linksTo reports whether path leads to other, or to a directory above or below other, only because
 // of a symbolic link in path. Such a link leads from the branch of path into that of other.
 func linksTo(path, other string) bool {
-	own, theirs := realPath(path), realPath(other)
+	own := realPath(path)
+	theirs := realPath(other)
 	if !contains(own, theirs) && !contains(theirs, own) {
 		return false
 	}

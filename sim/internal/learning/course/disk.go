@@ -46,7 +46,8 @@ func (d *harness) writeSnapshot(out *raft.Output) {
 		d.requireLogThrough(s.Index)
 	}
 	d.written.Install(out)
-	d.installed, d.applied = s.Index, s.Index
+	d.installed = s.Index
+	d.applied = s.Index
 }
 
 // compactDisk deletes the entries up to and including the given index, which the snapshot on disk
@@ -80,7 +81,8 @@ func (d *harness) sync() {
 				"The completion of a write is also a step. Did anything change in that step?")
 			return
 		}
-		d.unsynced, d.disk = false, d.written
+		d.unsynced = false
+		d.disk = d.written
 		in := d.disk.Persisted()
 		d.feed(&in)
 	}

@@ -58,7 +58,8 @@ func (d *harness) optimization(wanted, id, name, rule, question string, isRight 
 	}
 	d.exercise(id, name, rule, question, isRight)
 	if m := d.bug; m != nil && m != d.blamed && !d.panicked && d.prelude == nil {
-		m.Optimization, m.Name = true, "the step asks for an optimization: "+wanted
+		m.Optimization = true
+		m.Name = "the step asks for an optimization: " + wanted
 	}
 }
 

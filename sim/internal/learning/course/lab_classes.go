@@ -155,7 +155,8 @@ func (h *labHistory) classify(
 	case id == "divergence" && cause.Text == frozen.NotASnapshot:
 		id = "snapshot-changed"
 	case id == "no-progress" && stuck >= 0:
-		id, server = "deadlock", blocked[stuck].Server
+		id = "deadlock"
+		server = blocked[stuck].Server
 	case id == "no-progress" && h.lacksLeader():
 		id = "no-leader"
 	case id == "panic" && strings.Contains(cause.Text, "fatal error: out of memory"):
@@ -168,7 +169,8 @@ func (h *labHistory) classify(
 
 // lacksLeader reports whether no server has been leader since the faults ended.
 func (h *labHistory) lacksLeader() bool {
-	leaders, healed := map[raft.ServerID]bool{}, false
+	leaders := map[raft.ServerID]bool{}
+	healed := false
 	for _, e := range h.events {
 		switch e.Kind {
 		case record.Healed:

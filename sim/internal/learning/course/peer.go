@@ -30,7 +30,9 @@ func (d *harness) propose() {
 // receive delivers m to n1 and returns n1's response to the sender, or the zero Message if there is
 // none.
 func (d *harness) receive(from raft.ServerID, term raft.Term, m raft.Message) raft.Message {
-	m.From, m.To, m.Term = from, 1, term
+	m.From = from
+	m.To = 1
+	m.Term = term
 	m = d.toServer(m)
 	if m.Type == raft.InstallSnapshot {
 		m.Membership, m.Data, m.Done = d.members(), d.snapshotOf(m.LastIncluded).Data, true
@@ -147,8 +149,11 @@ func (p *peer) respond(m *raft.Message) raft.Message {
 	at := m.PrevLogIndex
 	switch {
 	case m.Type == raft.InstallSnapshot:
-		a.Type, a.Done, a.LastIncluded = raft.InstallSnapshotResponse, true, m.LastIncluded
-		a.MatchIndex, a.MatchTerm = m.LastIncluded.Index, m.LastIncluded.Term
+		a.Type = raft.InstallSnapshotResponse
+		a.Done = true
+		a.LastIncluded = m.LastIncluded
+		a.MatchIndex = m.LastIncluded.Index
+		a.MatchTerm = m.LastIncluded.Term
 		if n := int(a.MatchIndex); n > len(p.log) || n > 0 && p.log[n-1] != a.MatchTerm {
 			p.log = slices.Repeat(log{a.MatchTerm}, n)
 		}

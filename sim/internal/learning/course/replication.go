@@ -277,7 +277,8 @@ func testRejections(d *harness) {
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			d.elect()
-			p, m := peer{id: 3}, d.request(3)
+			p := peer{id: 3}
+			m := d.request(3)
 			for range 4 {
 				d.receive(3, 2, p.respond(&m))
 			}
@@ -386,7 +387,8 @@ func testMatchIndex(d *harness) {
 		ruleOfMatch, "Which entries were in the request that n2 responded to?",
 		func() bool {
 			d.lead(3)
-			m, p := d.request(2), peer{id: 2}
+			m := d.request(2)
+			p := peer{id: 2}
 			d.propose()
 			d.receive(2, 1, p.respond(&m))
 			return d.committed() < d.last()

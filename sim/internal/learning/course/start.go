@@ -69,7 +69,9 @@ func expand(solution []byte, step int) (program string, todos []todo) {
 			}
 			continue
 		}
-		indent, kind, rest := m[1], m[2], m[4]
+		indent := m[1]
+		kind := m[2]
+		rest := m[4]
 		number, _ := strconv.Atoi(m[3])
 		switch {
 		case kind == "end":

@@ -25,7 +25,8 @@ var api = []string{"Raft", "ApplyMsg", "Persister", "MakePersister"}
 func (p *pkg) pruneTester() {
 	used := map[string]bool{"init": true}
 	var files []*file
-	p.testerNames, p.arguments = map[string]bool{}, map[string][]string{}
+	p.testerNames = map[string]bool{}
+	p.arguments = map[string][]string{}
 	for _, f := range p.files {
 		isTester := slices.ContainsFunc(f.syntax.Imports, func(s *ast.ImportSpec) bool {
 			return s.Path.Value == `"testing"`

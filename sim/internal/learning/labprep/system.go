@@ -75,9 +75,11 @@ func (f *file) replaceOutputPaths(n ast.Node) {
 	var name, value ast.Expr
 	switch n := n.(type) {
 	case *ast.KeyValueExpr:
-		name, value = n.Key, n.Value
+		name = n.Key
+		value = n.Value
 	case *ast.AssignStmt:
-		name, value = n.Lhs[0], n.Rhs[0]
+		name = n.Lhs[0]
+		value = n.Rhs[0]
 	}
 	if name != nil && strings.HasSuffix(f.source(name), "OutputPaths") &&
 		f.importNamed("zap") != "" {

@@ -97,7 +97,8 @@ func encode7Bit(data []byte) string {
 	}
 	bits, nbits := 0, 0 // bits not yet written, and their count
 	for _, b := range data {
-		bits, nbits = bits<<8|int(b), nbits+8
+		bits = bits<<8 | int(b)
+		nbits += 8
 		for ; nbits >= 7; nbits -= 7 {
 			write(bits >> (nbits - 7))
 		}

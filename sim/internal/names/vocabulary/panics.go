@@ -19,7 +19,8 @@ func PanicText(text string) string {
 	}
 	output, message := "", text
 	if i := strings.LastIndex(text, "; "); i >= 0 {
-		output, message = text[:i+2], text[i+2:]
+		output = text[:i+2]
+		message = text[i+2:]
 	}
 	message, calls, hasCalls := strings.Cut(message, ", in ")
 	var details []string

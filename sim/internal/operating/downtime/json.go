@@ -50,7 +50,8 @@ func (r *Report) JSON() []byte {
 		Unapplied: r.measured.Unapplied.OrNil(), Assumptions: r.assumptions(),
 	}
 	if best := r.best(); r.recommends() {
-		j.Status, j.Take = "answered", &best
+		j.Status = "answered"
+		j.Take = &best
 	}
 	if ns := int64(r.Rates.Transfer); r.Rates.Graceful {
 		j.Transfer = &ns

@@ -83,7 +83,8 @@ func Resize(plan *scenario.Scenario, n int) (set []string, err error) {
 	if len(s.Cluster.Network.Places) > 0 {
 		return nil, errSize
 	}
-	lacking, faults := raft.Servers(was)&^raft.Servers(n), s.Cluster.Faults
+	lacking := raft.Servers(was) &^ raft.Servers(n)
+	faults := s.Cluster.Faults
 	s.Cluster.Faults = nil
 	for i := range faults {
 		f := &faults[i]
@@ -109,7 +110,9 @@ func Resize(plan *scenario.Scenario, n int) (set []string, err error) {
 func passTrigger(omitted *fault.Fault, all []fault.Fault) {
 	for i := range all {
 		if f := &all[i]; omitted.Name != "" && f.After == omitted.Name {
-			f.At, f.After, f.When = omitted.At, omitted.After, omitted.When
+			f.At = omitted.At
+			f.After = omitted.After
+			f.When = omitted.When
 			f.Wait += omitted.Wait
 		}
 	}

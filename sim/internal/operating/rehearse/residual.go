@@ -15,7 +15,8 @@ import (
 // causing a new one. It sets c.fixesAll and c.residual.
 func (r *Rehearsal) test(c *remedy, worst trial, o campaign.Options) (bool, error) {
 	var plans []*Rehearsal // one per seed
-	was, helps := r.outages(worst.kind()), true
+	was := r.outages(worst.kind())
+	helps := true
 	c.fixesAll = true
 	err := campaign.Run(new(campaign.Lines), o, campaign.Work[*Rehearsal]{
 		To: uint64(len(r.surveys)),
@@ -52,7 +53,8 @@ func (r *Rehearsal) test(c *remedy, worst trial, o campaign.Options) (bool, erro
 func (r *Rehearsal) withRemedy(c *remedy, n int, world *timelimit.Lab) *Rehearsal {
 	changed := &Rehearsal{plan: r.plan.Copy(), fixedLeader: r.fixedLeader, victims: r.victims}
 	changed.plan.Cluster.Faults = nil
-	seed, all := r.seeds.At(uint64(n)), r.surveys[n].faults
+	seed := r.seeds.At(uint64(n))
+	all := r.surveys[n].faults
 	var runs []faultRun
 	for step, i := range r.steps {
 		runs = append(runs, all[i])
@@ -93,7 +95,8 @@ func (r *Rehearsal) measure(
 			return c.advice + ": " + changed.describe(changed.trials[p.Minor])
 		},
 		Run: func(world *timelimit.Lab, p campaign.Position) outcome {
-			changed, seed := plans[p.Major], r.seeds.At(p.Major)
+			changed := plans[p.Major]
+			seed := r.seeds.At(p.Major)
 			return changed.runTrial(changed.trials[p.Minor], seed, changed.surveys[0], world)
 		},
 		Add: func(result outcome) bool {
@@ -114,7 +117,8 @@ func (r *Rehearsal) measure(
 func (r *Rehearsal) covers(c *remedy, worst trial, changed *Rehearsal, t trial) bool {
 	step := changed.original(t.step, len(r.steps))
 	isInserted := step > len(r.steps)
-	was, now := r.victims[worst.victim], changed.victims[t.victim]
+	was := r.victims[worst.victim]
+	now := changed.victims[t.victim]
 	switch {
 	case t.kind() != worst.kind():
 		return false
@@ -152,15 +156,18 @@ func (r *Rehearsal) original(step, steps int) int {
 //   - If a recovery fault, such as a heal, ended the step, the step gets a duration instead.
 //   - If the step waited for a recovery fault, it gets a fixed start time instead.
 func (r *Rehearsal) selfContained(step int, all []faultRun) fault.Fault {
-	f, was := *r.fault(step), &all[r.steps[step]]
+	f := *r.fault(step)
+	was := &all[r.steps[step]]
 	if was.at == vtime.Never {
 		return f
 	}
 	if f.AtWithin.Kind != 0 {
-		f.At, f.AtWithin = was.at, random.Distribution{}
+		f.At = was.at
+		f.AtWithin = random.Distribution{}
 	}
 	if f.ForWithin.Kind != 0 {
-		f.For, f.ForWithin = was.end.Sub(was.applied), random.Distribution{}
+		f.For = was.end.Sub(was.applied)
+		f.ForWithin = random.Distribution{}
 	}
 	for i := range all {
 		other := &r.plan.Cluster.Faults[i]
@@ -168,7 +175,8 @@ func (r *Rehearsal) selfContained(step int, all []faultRun) fault.Fault {
 			continue
 		}
 		if f.After != "" && f.After == other.Name {
-			f.At, f.After = was.at, ""
+			f.At = was.at
+			f.After = ""
 		}
 		if f.Do.Lasts() && all[i].at == was.end && was.end > was.at {
 			f.For = was.end.Sub(was.applied)

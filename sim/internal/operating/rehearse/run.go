@@ -21,7 +21,8 @@ const (
 // defaultSeeds returns the seeds to use if none are given: as many as the limits allow, and at
 // least one. The count depends only on the plan, so that every machine prints the same report.
 func (r *Rehearsal) defaultSeeds() campaign.Seeds {
-	s, length := *r.plan, lengthOf(r.plan)+r.gracePeriod()
+	s := *r.plan
+	length := lengthOf(r.plan) + r.gracePeriod()
 	r.setLoad(&s, length)
 	perTrial := int64(s.Cluster.Client.Requests)*int64(s.Cluster.Clients) +
 		int64(length/max(s.Cluster.Server.Heartbeat, vtime.Millisecond))
@@ -52,7 +53,8 @@ func (r *Rehearsal) Run(seeds campaign.Seeds, o campaign.Options) error {
 	r.sortSteps()
 	r.addTrials()
 	for ; r.tried < len(r.surveys); r.tried++ {
-		outcomes, err := []outcome{}, error(nil)
+		outcomes := []outcome{}
+		err := error(nil)
 		if r.tried == 0 {
 			outcomes, err = r.runSeed(0, min(minTrials, len(r.trials)), unstoppable)
 		}
@@ -86,7 +88,8 @@ func (r *Rehearsal) addOutcome(trial int, o outcome) {
 	if o.isWorse(worst) {
 		*worst = o
 	}
-	worst.done, worst.isCutShort = true, isCutShort
+	worst.done = true
+	worst.isCutShort = isCutShort
 }
 
 // addSurveyFailure reports the violation of a survey if no trial has one. A survey may outlast the
@@ -175,7 +178,8 @@ func (r *Rehearsal) losesQuorum(trial int) bool {
 // runSeed runs the trials at indexes [from, to) with the next seed. If o.Stop is closed, it returns
 // the outcomes so far.
 func (r *Rehearsal) runSeed(from, to int, o campaign.Options) (outcomes []outcome, err error) {
-	seed, w := r.seeds.At(uint64(r.tried)), r.surveys[r.tried]
+	seed := r.seeds.At(uint64(r.tried))
+	w := r.surveys[r.tried]
 	err = campaign.Run(new(campaign.Lines), o, campaign.Work[outcome]{
 		From: uint64(from), To: uint64(to),
 		At: func(number uint64) campaign.Position {

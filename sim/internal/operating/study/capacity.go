@@ -102,7 +102,8 @@ func (r *Report) risingCells() (cells []int) {
 		if len(series) < 2 {
 			continue
 		}
-		before, last := series[len(series)-2], series[len(series)-1]
+		before := series[len(series)-2]
+		last := series[len(series)-1]
 		if r.hasHighestLoad(last) && !slices.Contains(moved, last) && r.rises(before, last) {
 			cells = append(cells, last)
 		}
@@ -121,7 +122,8 @@ func (r *Report) hasHighestLoad(cell int) bool {
 // rises reports whether throughput grows by more than the tolerance from one cell to the next.
 // Loads that are close together leave no room for that, so half the growth of the load suffices.
 func (r *Report) rises(from, to int) bool {
-	load, margin := r.loadAxis(), tolerance
+	load := r.loadAxis()
+	margin := tolerance
 	_, low := parseQuantities(r.Rows[from].Values[load])
 	_, high := parseQuantities(r.Rows[to].Values[load])
 	if len(low) == 1 && len(high) == 1 && high[0] > low[0] {

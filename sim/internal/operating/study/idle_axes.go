@@ -36,7 +36,8 @@ func (r *Report) isIdle(axis int) bool {
 			for runs[first].Status == "" {
 				first += step
 			}
-			a, b := &runs[first], &runs[cell]
+			a := &runs[first]
+			b := &runs[cell]
 			// Unlike slices.Equal, slices.Compare takes two NaNs for equal.
 			if a.Status != b.Status || slices.Compare(a.Measures, b.Measures) != 0 {
 				return false

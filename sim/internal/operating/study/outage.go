@@ -28,7 +28,8 @@ func (r *Report) moreAvailable() int {
 	if r.By == outage {
 		return -1
 	}
-	found, shortest := -1, math.Inf(1)
+	found := -1
+	shortest := math.Inf(1)
 	for i := range r.Rows {
 		if !r.Rows[i].eligible() || r.loss(r.choice, i, outage).Low() <= r.ordinaryWait(i) {
 			continue

@@ -14,7 +14,8 @@ func (r *Report) lacksPauses() bool {
 	if r.System == "" || r.choice < 0 || caveat.HasPauses(r.Rows[r.choice].Scenario) {
 		return false
 	}
-	chosen, hasLonger := r.Rows[r.choice].minTimeout(), false
+	chosen := r.Rows[r.choice].minTimeout()
+	hasLonger := false
 	for i := range r.Rows {
 		row := &r.Rows[i]
 		if row.Scenario == nil {

@@ -129,7 +129,8 @@ func (d *Diagram) arrive(r *record.Record) {
 	}
 	name := messageID{r.Server, r.Peer, r.Number}
 	if m := d.inFlight[name]; m != nil {
-		m.to, m.isLost = r.At, r.Kind == record.Lost
+		m.to = r.At
+		m.isLost = r.Kind == record.Lost
 	}
 	delete(d.inFlight, name)
 }
@@ -167,7 +168,8 @@ func (d *Diagram) drawMessages(
 func (m *arrow) draw(
 	lines, heads, losses *strings.Builder, s scale, lanes map[raft.ServerID]coord, until vtime.Time,
 ) {
-	from, to := lanes[m.sender], lanes[m.receiver]
+	from := lanes[m.sender]
+	to := lanes[m.receiver]
 	down := coord(1)
 	if to < from {
 		down = -1

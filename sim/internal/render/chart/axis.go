@@ -130,18 +130,23 @@ func tickLabel(t, step, end vtime.Duration) string {
 	if t == 0 {
 		return "0"
 	}
-	unit, name := vtime.Nanosecond, "ns"
+	unit := vtime.Nanosecond
+	name := "ns"
 	switch {
 	case step >= hour:
 		unit, name = hour, "h"
 	case step >= vtime.Minute:
-		unit, name = vtime.Minute, "min"
+		unit = vtime.Minute
+		name = "min"
 	case end >= vtime.Second:
-		unit, name = vtime.Second, "s"
+		unit = vtime.Second
+		name = "s"
 	case end >= vtime.Millisecond:
-		unit, name = vtime.Millisecond, "ms"
+		unit = vtime.Millisecond
+		name = "ms"
 	case end >= vtime.Microsecond:
-		unit, name = vtime.Microsecond, "µs"
+		unit = vtime.Microsecond
+		name = "µs"
 	}
 	return text.Decimal(int64(t), int64(unit), 3, true) + name
 }

@@ -16,7 +16,9 @@ func (p *plot) drawBars() {
 }
 
 func (p *plot) bar(name string, setting *Setting, s scale, top coord) {
-	value, class, opacity := setting.Value, "cf-ink", 45
+	value := setting.Value
+	class := "cf-ink"
+	opacity := 45
 	if setting.Chosen {
 		class, opacity = "cf-ink c-head", 99
 	}

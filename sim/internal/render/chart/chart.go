@@ -74,7 +74,8 @@ func (c *Chart) Observe(r *record.Record) {
 // Pictures draws the charts of the records observed so far, as if the run ended with the last one.
 func (c *Chart) Pictures() []Picture {
 	end := c.endOfLoad()
-	t, requests := c.timeline(end), c.requests.through(end)
+	t := c.timeline(end)
+	requests := c.requests.through(end)
 	return []Picture{
 		drawLatency(t, requests),
 		drawThroughput(t, requests),

@@ -71,9 +71,11 @@ func (c *Comparison) SVG() []byte {
 	default:
 		p.drawBars()
 	}
-	height, colors := p.height, []paletteColor(nil)
+	height := p.height
+	colors := []paletteColor(nil)
 	if c.Below != nil {
-		height, colors = p.height+chartGap+c.Below.height(), curveColors
+		height = p.height + chartGap + c.Below.height()
+		colors = curveColors
 	}
 	d := newDrawingWithRole("group", "study", c.Title, c.describe(), height, colors)
 	d.WriteString("<style>\n" + comparisonStyle + "</style>\n")
@@ -113,7 +115,9 @@ func (s *Setting) describe() string {
 // legend returns the description of the runs and the legend items for the symbols in use.
 func (c *Comparison) legend() []legendItem {
 	parts := []legendItem{{text: fit(c.About, pictureWidth-legendWidth, layouts[1].charWidth)}}
-	failed, impossible, untried := false, false, false
+	failed := false
+	impossible := false
+	untried := false
 	for i := range c.Settings {
 		s := &c.Settings[i]
 		failed = failed || !s.Acceptable && !s.Invalid && !s.NotRun

@@ -53,7 +53,8 @@ func (c *Curves) covered(x, y scale) (points, lines []region) {
 		from := curve.Points[0].region(x, y)
 		for _, p := range curve.Points {
 			to := p.region(x, y)
-			dx, dy := to.x-from.x, to.y-from.y
+			dx := to.x - from.x
+			dy := to.y - from.y
 			steps := coord(max(abs(dx), abs(dy))) / spacing
 			for k := range steps {
 				lines = append(lines, region{from.x + dx*k/steps, from.y + dy*k/steps, 10, 10})

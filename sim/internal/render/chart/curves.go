@@ -59,7 +59,9 @@ func (c *Curves) SVG() []byte {
 func (c *Curves) height() coord { return curvesKeyTop + curvesKeyRow*coord(len(c.Curves)-1) + 100 }
 
 func (c *Curves) draw(d *drawing) {
-	most, shortest, longest := int64(0), vtime.Duration(math.MaxInt64), vtime.Duration(0)
+	most := int64(0)
+	shortest := vtime.Duration(math.MaxInt64)
+	longest := vtime.Duration(0)
 	legend := []legendItem{{text: c.About}}
 	for _, curve := range c.Curves {
 		for _, p := range curve.Points {
@@ -87,7 +89,8 @@ func (c *Curves) draw(d *drawing) {
 
 // draw draws curve number i, and its name below the plot area.
 func (c *Curve) draw(d *drawing, i int, x, y scale) {
-	color, dash := curveColors[i%len(curveColors)].name, 3*(i/len(curveColors))
+	color := curveColors[i%len(curveColors)].name
+	dash := 3 * (i / len(curveColors))
 	var line polyline
 	for _, p := range c.Points {
 		line.to(x.at(p.Throughput), y.atLog(p.Latency))

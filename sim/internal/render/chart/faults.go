@@ -19,7 +19,8 @@ type faults struct {
 func (f *faults) observe(r *record.Record) {
 	switch {
 	case r.Kind == record.Healed:
-		f.healed, f.isExtended = r.At, r.Ending != 0
+		f.healed = r.At
+		f.isExtended = r.Ending != 0
 	case r.Kind == record.FaultEnded:
 		for _, fault := range f.state.Active() {
 			if fault.Number == r.Number {

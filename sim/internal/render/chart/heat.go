@@ -11,7 +11,8 @@ const (
 // second-to-last key selects the row, and the value of the last key selects the column. Each
 // combination of the other keys gets its own grid.
 func (p *plot) drawGrids() {
-	down, right := &p.Keys[len(p.Keys)-2], &p.Keys[len(p.Keys)-1]
+	down := &p.Keys[len(p.Keys)-2]
+	right := &p.Keys[len(p.Keys)-1]
 	left := maxTextWidth(down.Name+" ↓", layouts[1].charWidth)
 	for _, name := range down.Values {
 		left = max(left, maxTextWidth(name, layouts[1].charWidth))
@@ -19,7 +20,8 @@ func (p *plot) drawGrids() {
 	left = min(left, heatLabelsMax) + 100
 	names := newLabels(right.Values, left, pictureWidth)
 	perGrid := len(down.Values) * len(right.Values)
-	top, head := frameTop-100, coord(300)
+	top := frameTop - 100
+	head := coord(300)
 	if len(p.Keys) > 2 {
 		head += 330
 	}
@@ -56,14 +58,16 @@ func (p *plot) grid(first int, top coord, names *labels, rowNames []string) {
 	names.highlighted = -1
 	bottom := top + heatRow*coord(len(rowNames))
 	for row, rowName := range rowNames {
-		y, class := top+heatRow*coord(row), "cf-quiet c-end"
+		y := top + heatRow*coord(row)
+		class := "cf-quiet c-end"
 		for column := range names.names {
 			i := first + row*len(names.names) + column
 			x := names.left + names.width*coord(column)
 			p.cell(&p.Settings[i], x+10, y+10, x+names.width-10, y+heatRow-10)
 			p.card(i, x, y, x+names.width, y+heatRow)
 			if p.Settings[i].Chosen {
-				names.highlighted, class = column, "cf-ink c-head c-end"
+				names.highlighted = column
+				class = "cf-ink c-head c-end"
 			}
 		}
 		p.fittedText(class, names.left-100, y+heatRow/2+50, names.left-100, rowName)
@@ -75,14 +79,16 @@ func (p *plot) grid(first int, top coord, names *labels, rowNames []string) {
 // cell. Text remains readable at the highest opacity in both light and dark mode.
 func (p *plot) cell(setting *Setting, left, top, right, bottom coord) {
 	const faintest, strongest = 7, 50
-	x, y := (left+right)/2, (top+bottom)/2+50
+	x := (left + right) / 2
+	y := (top+bottom)/2 + 50
 	if !setting.Acceptable {
 		p.rectangle("cf-fault", left, top, right, bottom, 60)
 		class, sign := setting.symbol()
 		p.text(class+" c-mid", x, y, sign)
 		return
 	}
-	low, high := int64(0), int64(0)
+	low := int64(0)
+	high := int64(0)
 	for i := range p.Settings {
 		if s := &p.Settings[i]; s.Acceptable {
 			if high == 0 {

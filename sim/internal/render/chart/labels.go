@@ -104,7 +104,8 @@ func (l *labels) write(d *drawing, top coord) {
 			if i == l.highlighted {
 				class = "cf-ink c-head "
 			}
-			x, y := l.middle(i), top+lineHeight(w.charWidth)
+			x := l.middle(i)
+			y := top + lineHeight(w.charWidth)
 			if lines != nil {
 				for _, line := range lines[i] {
 					d.text(class+"c-mid "+w.class, x, y, line)

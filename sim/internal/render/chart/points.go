@@ -42,7 +42,8 @@ func (p *plot) drawMeans(names *labels, s scale) {
 	var intervals, dots strings.Builder
 	end := min(40, names.width/6)
 	for i := range p.Settings {
-		setting, x := &p.Settings[i], names.middle(i)
+		setting := &p.Settings[i]
+		x := names.middle(i)
 		if !setting.Acceptable {
 			means.lift()
 			continue
@@ -65,7 +66,8 @@ func (p *plot) drawMeans(names *labels, s scale) {
 // and draws a symbol instead. The symbol is above the top of the axis, so that it cannot be
 // mistaken for a value.
 func (p *plot) labelPoint(names *labels, s scale, i int) {
-	setting, x := &p.Settings[i], names.middle(i)
+	setting := &p.Settings[i]
+	x := names.middle(i)
 	if !setting.Acceptable {
 		class, sign := setting.symbol()
 		from := names.left + names.width*coord(i)

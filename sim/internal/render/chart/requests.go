@@ -62,9 +62,11 @@ func (r *requests) observe(rec *record.Record) {
 	}
 	name := uint64(rec.Client)<<32 | uint64(rec.Operation)
 	req := r.open[name]
-	req.client, req.number = rec.Client, rec.Operation
+	req.client = rec.Client
+	req.number = rec.Operation
 	if rec.Kind == record.Invoked {
-		req.due, req.invoked = metrics.DueAt(rec), rec.At
+		req.due = metrics.DueAt(rec)
+		req.invoked = rec.At
 		r.open[name] = req
 		return
 	}
@@ -117,7 +119,8 @@ func (r *requests) through(now vtime.Time) *requestStats {
 	o := &requestStats{returned: r.returned, list: slices.Clone(r.returned), load: r.load}
 	for _, name := range slices.Sorted(maps.Keys(r.open)) {
 		req := r.open[name]
-		req.took, req.outcome = now.Sub(req.due), unknown
+		req.took = now.Sub(req.due)
+		req.outcome = unknown
 		o.list = append(o.list, req)
 	}
 	slices.SortStableFunc(o.list, func(a, b request) int {
@@ -142,7 +145,8 @@ func (r *requests) through(now vtime.Time) *requestStats {
 // aggregate groups the requests by their start, into buckets of equal width. The width is 1 or 5
 // times a power of ten.
 func (o *requestStats) aggregate(end vtime.Time, start func(request) vtime.Time) (all []bucket) {
-	last, width := o.list[len(o.list)-1].invoked, vtime.Microsecond
+	last := o.list[len(o.list)-1].invoked
+	width := vtime.Microsecond
 	for by := 5; last >= bucketsMax*vtime.Time(width); by = 10 / by {
 		width *= vtime.Duration(by)
 	}

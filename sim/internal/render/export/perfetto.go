@@ -180,7 +180,8 @@ func (p *perfetto) roleOf(s *tracker.ServerState) string {
 // annotate adds a message arrow or, for a notable action, an instant event to the server's open
 // step.
 func (p *perfetto) annotate(id raft.ServerID, f *action) {
-	line, r := &p.servers[id], &f.Record
+	line := &p.servers[id]
+	r := &f.Record
 	switch r.Kind {
 	case record.Sent, record.Retransmitted:
 		if r.Number == 0 {

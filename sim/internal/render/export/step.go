@@ -75,7 +75,9 @@ func (s *stepBuilder) observe(r *record.Record) {
 	at := s.actorOf(r)
 	if r.Event != s.current.event || at != s.current.actor {
 		s.flush()
-		s.current.actor, s.current.event, s.current.at = at, r.Event, r.At
+		s.current.actor = at
+		s.current.event = r.Event
+		s.current.at = r.At
 	}
 	s.add(r)
 }
@@ -123,7 +125,8 @@ func (s *stepBuilder) add(r *record.Record) {
 	if len(s.current.actions) > 0 {
 		last := &s.current.actions[len(s.current.actions)-1]
 		if r.Kind == record.Lost && last.Kind == record.Sent {
-			last.Kind, last.Text = record.Lost, r.Text
+			last.Kind = record.Lost
+			last.Text = r.Text
 			return
 		}
 		mergeable := r.Kind == record.Appended ||

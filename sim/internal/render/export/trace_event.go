@@ -95,7 +95,8 @@ func (e *traceWriter) write(on track, event traceEvent) {
 	e.begun = true
 	event.Time = microseconds(max(e.at, e.next))
 	e.next = vtime.Time(event.Time).Add(vtime.Nanosecond)
-	event.Process, event.Thread = on.process, on.thread
+	event.Process = on.process
+	event.Thread = on.thread
 	_ = e.encoder.Encode(&event) // encoding cannot fail, and close reports write errors
 }
 

@@ -24,8 +24,10 @@ func (s *State) Around(name string) (State, bool) {
 	around.Cuts = filter(s.Cuts, func(c Cut) bool {
 		return c.From.String() == name || c.To.has(name)
 	})
-	around.UncertainOmitted, around.MessagesOmitted = 0, 0
-	around.ClientsOmitted, around.FaultsOmitted = 0, 0
+	around.UncertainOmitted = 0
+	around.MessagesOmitted = 0
+	around.ClientsOmitted = 0
+	around.FaultsOmitted = 0
 	return around, len(around.Servers) == 1
 }
 

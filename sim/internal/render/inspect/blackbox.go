@@ -31,7 +31,8 @@ func (v *Server) addBlackBox(s *server.Server, vocab *vocabulary.Vocabulary) {
 	}
 	v.Applied = uint64(s.Applied())
 	if calls, syncing := s.DelayedCalls(); syncing {
-		v.Disk.Blocks, v.Delayed = true, calls
+		v.Disk.Blocks = true
+		v.Delayed = calls
 	}
 	v.addStore(s.Store())
 }

@@ -67,7 +67,8 @@ func changeText(old, now string) string {
 	}
 	if common > shownInStep/2 {
 		skip := len(text.Prefix(old, common-shownInStep/4))
-		old, now = "..."+old[skip:], "..."+now[skip:]
+		old = "..." + old[skip:]
+		now = "..." + now[skip:]
 	}
 	return text.Truncate(old, shownInStep) + " -> " + text.Truncate(now, shownInStep)
 }

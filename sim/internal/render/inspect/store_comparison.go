@@ -52,7 +52,8 @@ func (c *StoreComparison) Difference(vocab *vocabulary.Vocabulary) string {
 		return ""
 	}
 	name := func(r *record.Record) string { return fmt.Sprintf("%v (at %v)", r.Server, r.At) }
-	a, b := &c.mismatch[0], &c.mismatch[1]
+	a := &c.mismatch[0]
+	b := &c.mismatch[1]
 	return vocab.Sprintf("after %v, %s", a.Index,
 		FirstDifference(c.contents[0], c.contents[1], name(a), name(b)))
 }

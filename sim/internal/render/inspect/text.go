@@ -88,7 +88,8 @@ func (s *State) writeServers(p *printer) {
 	rows := [][]string{{"servers", "state", "role", vocab.Term, vocab.Vote, "leader", "last",
 		vocab.Commit, "applied", "durable"}}
 	for _, v := range s.present() {
-		commit, applied := decimal(v.Commit), decimal(v.Applied)
+		commit := decimal(v.Commit)
+		applied := decimal(v.Applied)
 		if v.Role == "" {
 			commit, applied = "-", "-"
 		}

@@ -43,7 +43,8 @@ func (s *Printer) holdsBack(at vtime.Time, r row) bool {
 	}
 	p.tail = append(p.tail, timedRow{at, r})
 	if len(p.tail) > partLines {
-		p.tail, p.omitted = p.tail[1:], p.omitted+1
+		p.tail = p.tail[1:]
+		p.omitted++
 	}
 	return true
 }
@@ -53,7 +54,8 @@ func (s *Printer) keepEvent() {
 	p := &s.part
 	earlier := slices.IndexFunc(p.tail, func(r timedRow) bool { return r.at == s.now })
 	if earlier > 0 {
-		p.tail, p.omitted = p.tail[earlier:], p.omitted+earlier
+		p.tail = p.tail[earlier:]
+		p.omitted += earlier
 	}
 	p.kept = s.event
 	s.releaseTail()
@@ -75,5 +77,6 @@ func (s *Printer) releaseTail() {
 	for _, r := range p.tail {
 		s.emit(r.at, r.row)
 	}
-	p.tail, p.omitted = nil, 0
+	p.tail = nil
+	p.omitted = 0
 }

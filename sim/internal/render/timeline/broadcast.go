@@ -27,7 +27,8 @@ type reply struct {
 
 // lose records that one of the messages was lost.
 func (f *broadcast) lose(r *record.Record) {
-	f.lost, f.retransmitted = f.lost.With(r.Peer), r.Bound != 0
+	f.lost = f.lost.With(r.Peer)
+	f.retransmitted = r.Bound != 0
 	if r.Text != "" && !slices.Contains(f.reasons, r.Text) {
 		f.reasons = append(f.reasons, r.Text)
 	}

@@ -122,13 +122,15 @@ func (p *columnWriter) wrap(what string, styles []styledRange) {
 		indent = 2
 		p.pad(indent)
 	}
-	from, width := 0, p.width-indent
+	from := 0
+	width := p.width - indent
 	for len(what)-from > width {
 		to, next := breakAt(what, from, width)
 		p.putPart(what, from, to, styles)
 		p.end()
 		p.pad(indent + 2)
-		from, width = next, p.width-indent-2
+		from = next
+		width = p.width - indent - 2
 	}
 	p.putPart(what, from, len(what), styles)
 	p.end()
@@ -179,5 +181,6 @@ func (p *columnWriter) end() {
 	}
 	p.w.Write(p.line[at:])
 	p.w.WriteByte('\n')
-	p.line, p.styles = p.line[:0], p.styles[:0]
+	p.line = p.line[:0]
+	p.styles = p.styles[:0]
 }

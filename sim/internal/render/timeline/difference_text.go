@@ -31,7 +31,8 @@ func (d *Difference) Sentence(first, second string) string {
 		return fmt.Sprintf("%s%s in %s; %s diverged when it was replayed",
 			differs, d.summarize(&d.Second[0]), second, first)
 	}
-	one, other := d.summarize(&d.First[0]), d.summarize(&d.Second[0])
+	one := d.summarize(&d.First[0])
+	other := d.summarize(&d.Second[0])
 	if one != other {
 		return differs + one + " / " + other
 	}
@@ -44,9 +45,13 @@ func (d *Difference) Sentence(first, second string) string {
 
 // endSentence describes a run that ends while the other continues.
 func (d *Difference) endSentence(first, second string) string {
-	ended, other, rest := second, first, d.First
+	ended := second
+	other := first
+	rest := d.First
 	if d.FirstEnds {
-		ended, other, rest = first, second, d.Second
+		ended = first
+		other = second
+		rest = d.Second
 	}
 	text := fmt.Sprintf("%s ends after record %d, but %s continues", ended, d.Position-1, other)
 	if d.Unsteady {

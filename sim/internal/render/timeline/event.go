@@ -16,7 +16,8 @@ import (
 func DescribeEvent(vocab *vocabulary.Vocabulary, records []record.Record, width int) string {
 	var b strings.Builder
 	for len(records) > 0 {
-		first, end := &records[0], 1
+		first := &records[0]
+		end := 1
 		for end < len(records) && actorOf(&records[end]) == actorOf(first) {
 			end++
 		}

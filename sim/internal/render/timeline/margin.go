@@ -43,8 +43,10 @@ func (s *Printer) printMargin() {
 		why = " until " + names(s.cluster.Lagging()) + pick(s.cluster.Lagging().Len() == 1,
 			" catches up", " catch up")
 	}
-	before, known := m.tolerated, m.known
-	m.tolerated, m.known = now, true
+	before := m.tolerated
+	known := m.known
+	m.tolerated = now
+	m.known = true
 	if !known || now == before || min(now, before) > 0 {
 		return
 	}

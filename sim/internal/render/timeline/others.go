@@ -22,7 +22,8 @@ func (s *Printer) gatherOther(r *record.Record) {
 	if !isOther(r.Message) {
 		return
 	}
-	c, text := &s.step, s.vocab.MessageFields(r)
+	c := &s.step
+	text := s.vocab.MessageFields(r)
 	if last := len(c.others) - 1; last >= 0 && c.others[last].text == text {
 		c.others[last].to = c.others[last].to.With(r.Peer)
 	} else if len(c.others) < raft.MaxServers {

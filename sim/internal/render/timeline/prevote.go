@@ -127,6 +127,7 @@ func (s *Printer) becauseOfLeader(server *serverView) string {
 func (s *serverView) noteLeader(m *record.Record) {
 	isRequest := m.Message == raft.AppendEntries || m.Message == raft.InstallSnapshot
 	if isRequest && m.Server == s.Leader && m.Term == s.Term {
-		s.justHeard, s.reportsTo = s.Leader, 0
+		s.justHeard = s.Leader
+		s.reportsTo = 0
 	}
 }

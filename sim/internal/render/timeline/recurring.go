@@ -64,14 +64,16 @@ func (l *realLogs) hold(entry heldRow) {
 	if l.merged {
 		similar := func(other heldRow) bool { return other.key == entry.key }
 		if i := slices.IndexFunc(l.held, similar); i >= 0 {
-			entry.since, entry.count = l.held[i].since, l.held[i].count+entry.count
+			entry.since = l.held[i].since
+			entry.count = l.held[i].count + entry.count
 			l.held = slices.Delete(l.held, i, i+1)
 		}
 	}
 	l.held = append(l.held, entry)
 	if !l.merged && len(l.held) > mergeThreshold {
 		all := l.held
-		l.held, l.merged = nil, true
+		l.held = nil
+		l.merged = true
 		for _, each := range all {
 			l.hold(each)
 		}
@@ -81,7 +83,8 @@ func (l *realLogs) hold(entry heldRow) {
 // flushHeld prints the held lines.
 func (s *Printer) flushHeld() {
 	held := s.logs.held
-	s.logs.held, s.logs.merged = nil, false
+	s.logs.held = nil
+	s.logs.merged = false
 	for _, entry := range held {
 		if entry.count > 1 {
 			since := s.options.Origin.Moment(entry.since)

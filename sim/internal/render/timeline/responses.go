@@ -42,7 +42,8 @@ func (s *Printer) noteRound(r *record.Record) {
 
 // noteDelivered updates what the receiver of a message has heard from the sender.
 func (s *Printer) noteDelivered(r *record.Record) {
-	from, receiver := r.Server, &s.servers[r.Peer]
+	from := r.Server
+	receiver := &s.servers[r.Peer]
 	event := s.requestEvents[messageID{from, r.Peer, r.Number}]
 	switch r.Message {
 	case raft.AppendEntries, raft.InstallSnapshot:
@@ -65,7 +66,8 @@ func (r *responses) add(from raft.ServerID, event uint64) {
 // confirmationText returns a clause that names the voters that have responded to a request that a
 // leader sent in the given event or later. It returns "" unless they and the leader are a majority.
 func (s *Printer) confirmationText(leader raft.ServerID, since uint64) string {
-	server, m := &s.servers[leader], s.cluster.Membership(leader)
+	server := &s.servers[leader]
+	m := s.cluster.Membership(leader)
 	var ids raft.ServerSet
 	for id, event := range server.responses.answered {
 		if event != 0 && event >= since {
@@ -81,7 +83,8 @@ func (s *Printer) confirmationText(leader raft.ServerID, since uint64) string {
 
 // lostMajorityText says why a leader steps down after a timeout, without a higher term.
 func (s *Printer) lostMajorityText(c *step, server *serverView) string {
-	heard, m := server.responses.sinceQuorumCheck.With(c.server), s.cluster.Membership(c.server)
+	heard := server.responses.sinceQuorumCheck.With(c.server)
+	m := s.cluster.Membership(c.server)
 	switch {
 	case !tracker.HasMajority(heard, m):
 		return s.vocab.StepsDown

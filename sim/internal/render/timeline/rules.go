@@ -60,7 +60,8 @@ func (all *RuleMatcher) Observe(records []record.Record) {
 }
 
 func (all *RuleMatcher) observe(r *record.Record) {
-	server, client := Party{Server: r.Server}, Party{Client: r.Client}
+	server := Party{Server: r.Server}
+	client := Party{Client: r.Client}
 	switch r.Kind {
 	case record.Sent:
 		all.match(r, server, Party{Server: r.Peer})

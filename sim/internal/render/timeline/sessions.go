@@ -35,7 +35,8 @@ const skippedMax = 8
 // gatherSkipped notes an entry whose command is not executed. All servers skip the same commands,
 // so only the first server to apply the entry reports it.
 func (s *Printer) gatherSkipped(r *record.Record) {
-	c, last := &s.step, s.lastSkipped
+	c := &s.step
+	last := s.lastSkipped
 	isNew := r.EntryTerm > last.Term || r.EntryTerm == last.Term && r.Index > last.Index
 	if s.servers[r.Server].Accepts { // the ballots in a Paxos log need not increase
 		isNew = r.Index > last.Index

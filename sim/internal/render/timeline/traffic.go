@@ -36,7 +36,8 @@ const kindsMax = 12
 func (m *newMessages) forget(id raft.ServerID) { m.seen[id] = m.seen[id][:0] }
 
 func (s *Printer) noteSent(r *record.Record) {
-	m, kind := &s.box.messages, vocabulary.MessageKind(r.Key)
+	m := &s.box.messages
+	kind := vocabulary.MessageKind(r.Key)
 	s.box.traffic.note(r.At).messages.add(kind, r.Count)
 	seen := &m.seen[r.Server]
 	if s.isLarge() && s.servers[r.Server].Role <= raft.Follower {
@@ -82,7 +83,8 @@ type traffic struct {
 // note extends the period of the summary through at, and returns t.
 func (t *traffic) note(at vtime.Time) *traffic {
 	if !t.pending {
-		t.pending, t.since = true, at
+		t.pending = true
+		t.since = at
 	}
 	t.last = at
 	return t
@@ -121,7 +123,8 @@ func (all tallies) text(infix string) string {
 
 // noteDisk counts a write or a sync, and tracks the writes that a crash may lose.
 func (s *Printer) noteDisk(r *record.Record) {
-	t, unsynced := s.box.traffic.note(r.At), &s.box.unsynced[r.Server]
+	t := s.box.traffic.note(r.At)
+	unsynced := &s.box.unsynced[r.Server]
 	if r.Kind == record.Persisted {
 		t.syncs++
 		*unsynced = slices.DeleteFunc(*unsynced, func(w fileWrite) bool {

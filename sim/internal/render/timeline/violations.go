@@ -38,9 +38,11 @@ func (s *Printer) blankRoles() string { return strings.Repeat(" ", len(s.roles()
 
 // markViolations marks the violations up to the current event.
 func (s *Printer) markViolations() {
-	all, m := s.options.Violations, &s.marks
+	all := s.options.Violations
+	m := &s.marks
 	for ; m.printed < len(all) && all[m.printed].Event <= s.event; m.printed++ {
-		v, lines := &all[m.printed], m.lines
+		v := &all[m.printed]
+		lines := m.lines
 		s.flush()
 		s.releaseTail()
 		s.options.Abridge = false
@@ -78,7 +80,8 @@ func (s *Printer) isCutBefore(r *record.Record) bool {
 // prints the violations in the rest.
 func (s *Printer) cutBefore(r *record.Record) {
 	s.flush()
-	s.event, s.marks.isCut = r.Event, true
+	s.event = r.Event
+	s.marks.isCut = true
 	note := clusterRow("...", s.options.CutNote)
 	note.isCut = true
 	s.print(note)

@@ -96,7 +96,8 @@ func unpackTemporary(files map[string][]byte) error {
 		os.RemoveAll(temporary.Dir)
 		return err
 	}
-	source.root, source.temporary = root, temporary.Dir
+	source.root = root
+	source.temporary = temporary.Dir
 	// The build cache is normally in the user's cache directory too, and go build needs one.
 	goCache, _ := exec.Command("go", "env", "GOCACHE").Output()
 	if !isWritable(strings.TrimSpace(string(goCache))) {
@@ -112,7 +113,9 @@ func Release() {
 	if source.temporary != "" {
 		os.RemoveAll(source.temporary)
 	}
-	source.root, source.temporary, source.buildCache = "", "", ""
+	source.root = ""
+	source.temporary = ""
+	source.buildCache = ""
 }
 
 func isUnpacked(dir string) bool {

@@ -33,7 +33,8 @@ func NewMeter(l Limit) *Meter {
 func (m *Meter) Read() (live, used, room uint64) {
 	mapped, released, live := readSizes(m.samples)
 	n, _ := m.statm.ReadAt(m.buffer[:], 0)
-	sizes, l := parseStatm(m.buffer[:n]), &m.limit
+	sizes := parseStatm(m.buffer[:n])
+	l := &m.limit
 	if l.IsVirtual() {
 		return live, mapped, l.ulimit - min(l.ulimit, sizes[l.column])
 	}

@@ -40,7 +40,8 @@ func (c *Case) CompareFailover(t *testing.T) {
 			len(model), modelRuns, len(library), c.Runs)
 	}
 	for _, p := range []int{50, 90} {
-		got, want := model[len(model)*p/100], library[len(library)*p/100]
+		got := model[len(model)*p/100]
+		want := library[len(library)*p/100]
 		t.Logf("p%d: %v on raft/, %v on the library (%+d%%)", p, got, want, 100*(got-want)/want)
 		if 100*max(got-want, want-got) > tolerancePercent*want {
 			t.Errorf("p%d differs by more than %d%%", p, tolerancePercent)

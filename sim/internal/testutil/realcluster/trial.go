@@ -95,7 +95,8 @@ type load struct {
 
 // start sends writes to the servers in turn until the returned function is called.
 func (l *load) start(c *cluster) (stop func()) {
-	ticker, done := time.NewTicker(writeInterval), make(chan struct{})
+	ticker := time.NewTicker(writeInterval)
+	done := make(chan struct{})
 	var writers sync.WaitGroup
 	writers.Go(func() {
 		for i := 0; ; i++ {
@@ -125,7 +126,8 @@ func (l *load) write(c *cluster, server int) {
 	if !l.lastAck.IsZero() {
 		l.longest = max(l.longest, now.Sub(l.lastAck))
 	}
-	l.lastAck, l.lastSent = now, sent
+	l.lastAck = now
+	l.lastSent = sent
 }
 
 // awaitWrite waits until the cluster acknowledges a new write, or until ctx ends. Writes that were

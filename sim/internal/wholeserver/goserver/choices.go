@@ -40,9 +40,11 @@ var choicesKind = toml.ValueKind[[]claims.Choice]{
 }
 
 func readChoice(r *toml.Reader, n *toml.Node) claims.Choice {
-	c, list := claims.Choice{Name: n.Key}, n
+	c := claims.Choice{Name: n.Key}
+	list := n
 	if n.Shape == toml.Table && len(n.Children) == 1 && n.Child("per_server") != nil {
-		c.IsPerServer, list = true, n.Children[0]
+		c.IsPerServer = true
+		list = n.Children[0]
 	}
 	if list.Shape == toml.Array && len(list.Children) > 0 {
 		c.Alternatives = readAlternatives(r, list)

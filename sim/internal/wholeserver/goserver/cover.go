@@ -13,7 +13,8 @@ func (s *subject) prepareCoverage(b wasmbuild.Server) {
 	var builds sync.Map // by patterns
 	s.covered = func(patterns string) (*program, error) {
 		b := b
-		b.CoverPkg, b.CoverDir = patterns, b.Dir
+		b.CoverPkg = patterns
+		b.CoverDir = b.Dir
 		once, _ := builds.LoadOrStore(patterns,
 			sync.OnceValues(func() (*program, error) { return compile(b) }))
 		return once.(func() (*program, error))()
@@ -35,7 +36,8 @@ func (m *machine) startCommand(c kernel.Command) *kernel.Process {
 	if err != nil { // the scenario was changed after it was parsed
 		panic(misuse(err.Error()))
 	}
-	c.Program, set.Source = covered, covered.source
+	c.Program = covered
+	set.Source = covered.source
 	p := m.Start(c)
 	p.OnCovered = set.Add
 	return p

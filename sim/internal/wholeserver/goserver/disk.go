@@ -11,7 +11,8 @@ import (
 // This file implements the methods of [server.Process] that concern the disk.
 
 func (p *process) SetCondition(c disk.Condition) {
-	p.Machine.Files.Full, p.Disk.Failing = c.Full, c.Failing
+	p.Machine.Files.Full = c.Full
+	p.Disk.Failing = c.Failing
 }
 
 func (p *process) FailNextSync() { p.Disk.FailsNextSync = true }

@@ -64,7 +64,8 @@ func filesBelow(dir *files.Node, path string, seen map[*files.Node]string) (all 
 		case n.IsDir():
 			f.Mode |= fs.ModeDir
 		case n.Mode.Type() == files.Symlink:
-			f.Mode, f.Target = fs.ModeSymlink, n.Target
+			f.Mode = fs.ModeSymlink
+			f.Target = n.Target
 		case n.Mode.Type() == files.Socket:
 			f.Mode |= fs.ModeSocket
 		case seen[n] != "":

@@ -120,7 +120,8 @@ func (r *request) checkTarget() error {
 
 // fields returns the kind and the arguments of a request, as the client expects them.
 func (d *description) fields(r *request, b bindings) []string {
-	target, body := r.target, r.body
+	target := r.target
+	body := r.body
 	if b.expected != "" {
 		target = withExpected(target, b.expected)
 		body = withExpected(body, b.expected)

@@ -105,7 +105,8 @@ func (p *Process) env(a []uint64) errno      { return p.list(p.command.Env, a) }
 
 // sizes implements args_sizes_get and environ_sizes_get.
 func (p *Process) sizes(strings []string, a []uint64) errno {
-	countResult, sizeResult := a[0], a[1]
+	countResult := a[0]
+	sizeResult := a[1]
 	size := 0
 	for _, s := range strings {
 		size += len(s) + 1
@@ -117,7 +118,8 @@ func (p *Process) sizes(strings []string, a []uint64) errno {
 
 // list implements args_get and environ_get.
 func (p *Process) list(strings []string, a []uint64) errno {
-	pointers, at := a[0], a[1]
+	pointers := a[0]
+	at := a[1]
 	for i, s := range strings {
 		p.put32(pointers+4*uint64(i), uint32(at))
 		at += uint64(copy(p.bytes(at, uint64(len(s)+1)), s+"\x00"))
@@ -126,7 +128,8 @@ func (p *Process) list(strings []string, a []uint64) errno {
 }
 
 func (p *Process) readClock(a []uint64) errno {
-	id, result := a[0], a[2]
+	id := a[0]
+	result := a[2]
 	p.put64(result, uint64(p.clock(id)))
 	return 0
 }

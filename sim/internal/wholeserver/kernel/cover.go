@@ -9,7 +9,9 @@ type counterArray struct {
 
 // addCounters is called by a program that was built for coverage, once for each file.
 func (p *Process) addCounters(a []uint64) errno {
-	firstBlock, at, count := int(a[0]), a[1], a[2]
+	firstBlock := int(a[0])
+	at := a[1]
+	count := a[2]
 	p.counters = append(p.counters, counterArray{firstBlock, at, count})
 	return 0
 }

@@ -78,7 +78,9 @@ func (p *Process) vector(at uint64) []byte {
 }
 
 func (p *Process) read(a []uint64) errno {
-	fd, buffer, result := a[0], p.vector(a[1]), a[3]
+	fd := a[0]
+	buffer := p.vector(a[1])
+	result := a[3]
 	d := p.descriptor(fd)
 	if d == nil {
 		return errBadFile
@@ -91,7 +93,9 @@ func (p *Process) read(a []uint64) errno {
 }
 
 func (p *Process) write(a []uint64) errno {
-	fd, buffer, result := a[0], p.vector(a[1]), a[3]
+	fd := a[0]
+	buffer := p.vector(a[1])
+	result := a[3]
 	d := p.descriptor(fd)
 	if d == nil {
 		return errBadFile
@@ -129,7 +133,8 @@ func (p *Process) release(d descriptor) {
 }
 
 func (p *Process) dup(a []uint64) errno {
-	fd, result := a[0], a[1]
+	fd := a[0]
+	result := a[1]
 	d := p.descriptor(fd)
 	if d == nil {
 		return errBadFile
@@ -139,15 +144,18 @@ func (p *Process) dup(a []uint64) errno {
 }
 
 func (p *Process) dup2(a []uint64) errno {
-	fd, newFD := a[0], a[1]
-	d, old := p.descriptor(fd), p.descriptor(newFD)
+	fd := a[0]
+	newFD := a[1]
+	d := p.descriptor(fd)
+	old := p.descriptor(newFD)
 	if d == nil || newFD >= descriptorsMax {
 		return errBadFile
 	}
 	for uint64(len(p.descriptors)) <= newFD {
 		p.descriptors = append(p.descriptors, nil)
 	}
-	p.descriptors[newFD], p.hasDups = d, true
+	p.descriptors[newFD] = d
+	p.hasDups = true
 	if old != nil {
 		p.release(old)
 	}
@@ -156,7 +164,8 @@ func (p *Process) dup2(a []uint64) errno {
 
 // describe implements fd_fdstat_get.
 func (p *Process) describe(a []uint64) errno {
-	fd, result := a[0], a[1]
+	fd := a[0]
+	result := a[1]
 	const size, flagsOffset = 24, 2
 	b := p.bytes(result, size)
 	clear(b)

@@ -61,7 +61,8 @@ func (p *Process) resize(a []uint64) errno {
 
 // startFsync implements fsync, which likewise succeeds for such a device.
 func (p *Process) startFsync(a []uint64) errno {
-	fd, result := a[0], a[1]
+	fd := a[0]
+	result := a[1]
 	if _, ok := p.descriptor(fd).(reports); ok {
 		return p.open(&pendingSync{done: true}, result)
 	}

@@ -72,7 +72,8 @@ func fileCalls() map[string]Function {
 // kind of descriptor, the result is otherwise.
 func onFile(call func(f *file, a []uint64) errno, otherwise errno) Function {
 	return func(p *Process, a []uint64) errno {
-		fd, rest := a[0], a[1:]
+		fd := a[0]
+		rest := a[1:]
 		switch d := p.descriptor(fd).(type) {
 		case nil:
 			return errBadFile
@@ -89,7 +90,8 @@ func onDir(call func(dir *file, a []uint64) errno) Function {
 }
 
 func (p *Process) describeRoot(a []uint64) errno {
-	fd, result := a[0], a[1]
+	fd := a[0]
+	result := a[1]
 	if fd != rootNumber {
 		return errBadFile
 	}
@@ -159,7 +161,9 @@ func (m *Machine) inHashOrder(names []string) []string {
 const seekData, seekHole = 3, 4
 
 func (f *file) seek(a []uint64) errno {
-	offset, whence, result := int64(a[0]), a[1], a[2]
+	offset := int64(a[0])
+	whence := a[1]
+	result := a[2]
 	switch whence {
 	case io.SeekCurrent:
 		offset += f.offset
@@ -187,7 +191,9 @@ func (f *file) read(b []byte) (int, errno) {
 }
 
 func (f *file) pread(a []uint64) errno {
-	buffer, offset, result := f.process.vector(a[0]), int64(a[2]), a[3]
+	buffer := f.process.vector(a[0])
+	offset := int64(a[2])
+	result := a[3]
 	n, err := f.readAt(buffer, offset)
 	return f.process.transferred(n, err, result)
 }
@@ -224,7 +230,9 @@ func (f *file) write(b []byte) (int, errno) {
 }
 
 func (f *file) pwrite(a []uint64) errno {
-	buffer, offset, result := f.process.vector(a[0]), int64(a[2]), a[3]
+	buffer := f.process.vector(a[0])
+	offset := int64(a[2])
+	result := a[3]
 	if f.flags&openAppend != 0 { // see BUGS in pwrite(2)
 		offset = f.node.Size()
 	}
@@ -284,8 +292,12 @@ const keepSize, punchHole, zeroRange = 0x1, 0x2, 0x10
 
 // allocate implements fallocate.
 func (f *file) allocate(a []uint64) errno {
-	mode, from, to := a[0], int64(a[1]), int64(a[1]+a[2])
-	p, n, operation := f.process, f.node, mode&^keepSize
+	mode := a[0]
+	from := int64(a[1])
+	to := int64(a[1] + a[2])
+	p := f.process
+	n := f.node
+	operation := mode &^ keepSize
 	switch {
 	case from < 0 || to <= from:
 		return errInvalid

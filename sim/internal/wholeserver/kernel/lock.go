@@ -29,7 +29,8 @@ func (f *file) canLock(kind uint64, mode lockMode) bool {
 
 // lock sets or releases a lock. It fails instead of waiting.
 func (f *file) lock(a []uint64) errno {
-	kind, mode := a[0], lockMode(a[1])
+	kind := a[0]
+	mode := lockMode(a[1])
 	const flock = 0
 	switch {
 	case kind >= lockKinds || mode > exclusiveLock:
@@ -58,6 +59,8 @@ func (w lockWaiter) readable() bool           { return w.file.canLock(w.kind, w.
 func (w lockWaiter) read([]byte) (int, errno) { return 0, eofIf(w.readable()) }
 
 func (f *file) awaitLock(a []uint64) errno {
-	kind, mode, result := a[0], lockMode(a[1]), a[2]
+	kind := a[0]
+	mode := lockMode(a[1])
+	result := a[2]
 	return f.process.open(lockWaiter{file: f, kind: kind % lockKinds, mode: mode}, result)
 }

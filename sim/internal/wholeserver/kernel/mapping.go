@@ -50,7 +50,9 @@ func (f *file) mmap(a []uint64) errno {
 
 // mremap maps the file of an existing mapping once more, to memory that holds only zeros.
 func (p *Process) mremap(a []uint64) errno {
-	old, at, size := a[0], a[1], a[2]
+	old := a[0]
+	at := a[1]
+	size := a[2]
 	i := p.mappingAt(old)
 	if i < 0 {
 		return errInvalid
@@ -61,7 +63,8 @@ func (p *Process) mremap(a []uint64) errno {
 		m.loaded = make([]byte, size)
 		copy(m.loaded, p.mappings[i].loaded)
 	}
-	m.at, m.size = at, size
+	m.at = at
+	m.size = size
 	p.addMapping(m)
 	return 0
 }
@@ -185,7 +188,9 @@ func (p *Process) munmap(a []uint64) errno {
 
 // startMsync begins a sync of the part of a file that a range of memory maps.
 func (p *Process) startMsync(a []uint64) errno {
-	at, size, result := a[0], a[1], a[2]
+	at := a[0]
+	size := a[1]
+	result := a[2]
 	i := p.mappingAt(at)
 	if i < 0 {
 		return errNoMemory

@@ -20,7 +20,10 @@ const (
 
 // poll implements poll_oneoff.
 func (p *Process) poll(a []uint64) errno {
-	subscriptions, events, size, result := a[0], a[1], a[2], a[3]
+	subscriptions := a[0]
+	events := a[1]
+	size := a[2]
+	result := a[3]
 	all := p.bytes(subscriptions, size*subscriptionSize)
 	until := int64(never)
 	for s := range slices.Chunk(all, subscriptionSize) {

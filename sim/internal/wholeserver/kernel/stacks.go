@@ -52,7 +52,8 @@ func (p *Process) Quit() []Goroutine {
 		return nil
 	}
 	p.ReadCounters() // what the process does from now on is not part of the run
-	p.counters, p.stacks.isWanted = nil, true
+	p.counters = nil
+	p.stacks.isWanted = true
 	isBusy := p.meter.slices > busySlices
 	all := p.report()
 	if !isBusy || all == nil {
@@ -104,8 +105,10 @@ func sharedFrames(stacks [][]Frame) []Frame {
 
 // offerStacks receives the addresses that [Process.Quit] and [Process.stampWaits] need.
 func (p *Process) offerStacks(a []uint64) errno {
-	now, wanted := a[0], a[1]
-	p.stacks.now, p.stacks.wanted = now, wanted
+	now := a[0]
+	wanted := a[1]
+	p.stacks.now = now
+	p.stacks.wanted = wanted
 	p.stampWaits()
 	return 0
 }

@@ -61,7 +61,8 @@ func nodeOf(d descriptor) *files.Node {
 }
 
 func (p *Process) statDescriptor(a []uint64) errno {
-	fd, result := a[0], a[1]
+	fd := a[0]
+	result := a[1]
 	d := p.descriptor(fd)
 	if d == nil {
 		return errBadFile
@@ -77,7 +78,8 @@ func (dir *file) statPath(a []uint64) errno {
 	result := a[3]
 	n, err := dir.node.Lookup(path, last)
 	if d := p.device(path); d != nil && dir.node == p.Files.Root {
-		n, err = nodeOf(d), 0
+		n = nodeOf(d)
+		err = 0
 	}
 	if err == 0 {
 		p.stat(n, result)
@@ -88,7 +90,9 @@ func (dir *file) statPath(a []uint64) errno {
 func (dir *file) setTimes(a []uint64) errno {
 	last := linkPolicy(a[0])
 	path := dir.process.text(a[1], a[2])
-	accessed, modified, which := int64(a[3]), int64(a[4]), a[5]
+	accessed := int64(a[3])
+	modified := int64(a[4])
+	which := a[5]
 	const setAccessed, setModified = 1, 4
 	n, err := dir.node.Lookup(path, last)
 	if err != 0 {

@@ -50,7 +50,8 @@ func (p *Process) beginSync(
 		s.parts = []files.Sync{sync}
 	}
 	if f != nil {
-		s.failures, s.reported = &n.SyncFailures, &f.syncFailures
+		s.failures = &n.SyncFailures
+		s.reported = &f.syncFailures
 	}
 	return p.submit(s)
 }
@@ -95,7 +96,8 @@ func (f *file) startDataSync(a []uint64) errno {
 
 // startSyncAll is like startSync, for the whole file system.
 func (f *file) startSyncAll(a []uint64) errno {
-	p, result := f.process, a[0]
+	p := f.process
+	result := a[0]
 	for i := range p.mappings {
 		p.writeBack(&p.mappings[i])
 	}

@@ -42,13 +42,15 @@ func funcFor(row *operation.Row, name, kind string) clientFunc {
 	f := clientFunc{name, head + " string) error", false, kind, "err = %s(ctx, server, b)"}
 	switch {
 	case row.IsRead():
-		f.signature, f.call = head+" string) (string, error)", "text, "+f.call
+		f.signature = head + " string) (string, error)"
+		f.call = "text, " + f.call
 	case row.HasExpected():
 		f.signature = head + ", expected, value string) (bool, error)"
 		f.call = `expected, value, _ := strings.Cut(c, " "); var ok bool; ` +
 			"ok, err = %s(ctx, server, b, expected, value); text = strconv.FormatBool(ok)"
 	case row.StoresValue():
-		f.signature, f.call = head+", value string) error", "err = %s(ctx, server, b, c)"
+		f.signature = head + ", value string) error"
+		f.call = "err = %s(ctx, server, b, c)"
 	}
 	return f
 }

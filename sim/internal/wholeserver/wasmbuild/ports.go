@@ -86,7 +86,8 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 	state.original = map[string]string{}
 	for state.next < len(targets) {
 		if state.isOptional && targets[state.next].os != "linux" {
-			state.isOptional, state.platform = false, ""
+			state.isOptional = false
+			state.platform = ""
 			return true, nil
 		}
 		args := []string{"-find", p.ImportPath}
@@ -111,7 +112,8 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 			return true, b.selectFiles(p, state, files)
 		}
 	}
-	ok, state.mayRevert = state.mayRevert, false
+	ok = state.mayRevert
+	state.mayRevert = false
 	state.platform = ""
 	return ok, nil
 }
@@ -153,7 +155,8 @@ func (b *builder) selectFiles(p *goPackage, state *port, files []string) error {
 	}
 	for _, name := range state.native {
 		if path := filepath.Join(dir, name); !slices.Contains(files, name) {
-			state.original[path], b.overlay[path] = b.overlay[path], ""
+			state.original[path] = b.overlay[path]
+			b.overlay[path] = ""
 		}
 	}
 	for _, name := range files {

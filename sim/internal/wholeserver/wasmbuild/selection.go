@@ -213,7 +213,8 @@ var partialCalls = []string{"Syscall", "Syscall6", "RawSyscall", "RawSyscall6", 
 // b.implemented.
 func (b *builder) noteImplemented(name string) error {
 	text, err := os.ReadFile(name)
-	words, function := tokens(text), ""
+	words := tokens(text)
+	function := ""
 	for i := 2; i < len(words); i++ {
 		isDeclared := words[i-2] == ";"
 		switch {

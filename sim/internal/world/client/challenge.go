@@ -114,7 +114,9 @@ func (c *Client) Straggle(leader, previous raft.ServerID, changed string) {
 // takeStep fills in the operation of the challenger's next step.
 func (c *Client) takeStep(o *record.Operation) {
 	hasRead := operation.Of(c.last.action).IsRead()
-	c.last, c.steps, c.hasHeard = c.steps[0], c.steps[1:], false
+	c.last = c.steps[0]
+	c.steps = c.steps[1:]
+	c.hasHeard = false
 	if c.number == Writer { // it follows the workload's mix, but at least half must be changes
 		c.last.key = c.key(c.stream.Draw(uint64(c.begun), random.Key))
 		action := c.action(c.stream.Draw(uint64(c.begun), random.Operation))
@@ -124,7 +126,8 @@ func (c *Client) takeStep(o *record.Operation) {
 			c.last.action = action
 		}
 	}
-	o.Action, o.Key = c.last.action, c.last.key
+	o.Action = c.last.action
+	o.Key = c.last.key
 	if c.number == Writer && c.config.hasLists {
 		c.fitOwnStore(o)
 	} else if o.Action == record.Write && c.config.isList(o.Key) {

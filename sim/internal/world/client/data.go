@@ -18,7 +18,8 @@ var affixes = [...]string{
 
 // sampleAffixes returns the first and the last bytes of the next value, which are usually none.
 func (c *Client) sampleAffixes() (prefix, suffix string) {
-	n, rate := uint64(c.begun), c.config.BinaryValues
+	n := uint64(c.begun)
+	rate := c.config.BinaryValues
 	if rate == 0 || !rate.Hit(c.stream.Draw(n, random.BinaryValue)) {
 		return "", ""
 	}
@@ -43,7 +44,8 @@ func (r *Request) encodeOversized() string {
 		fields = append(fields, o.Value)
 	}
 	empty := commandOf(&record.Operation{Action: o.Action})
-	empty.Session, empty.Sequence = uint64(r.Session), r.Sequence
+	empty.Session = uint64(r.Session)
+	empty.Sequence = r.Sequence
 	encoded := []byte(empty.Encode())
 	encoded = encoded[:len(encoded)-len(fields)]
 	for _, field := range fields {

@@ -17,7 +17,8 @@ func (d *Disk) Crash() {
 	d.crashed = true
 	d.file.abandon()
 	// The numbers of lost writes are not reused.
-	d.durable, d.stable = d.issued, d.issued
+	d.durable = d.issued
+	d.stable = d.issued
 	d.syncThrough = 0
 	d.overdue = false
 	d.failure = 0
@@ -31,7 +32,8 @@ func (d *Disk) Crash() {
 // random part of each write. If all writes of the current sync survive, the sync's boundary may
 // survive too, in whole or in part.
 func (d *Disk) loseUnsynced() {
-	durable, count := d.chain.countThrough(d.durable), len(d.chain.writes)
+	durable := d.chain.countThrough(d.durable)
+	count := len(d.chain.writes)
 	if durable == count || d.config.Torn+d.config.Reorder == 0 {
 		d.chain.truncate(durable)
 		return
@@ -68,7 +70,8 @@ func (d *Disk) crashWrite(i int) {
 
 // tear zeroes the i'th write from a random byte on, as if the rest had never been written.
 func (d *Disk) tear(i int) {
-	number, bytes := d.chain.writes[i].number, d.chain.writeBytes(i)
+	number := d.chain.writes[i].number
+	bytes := d.chain.writeBytes(i)
 	end := random.Below(d.stream.Draw(number, random.TornAt), uint64(len(bytes)+1))
 	rest := bytes[min(end, uint64(len(bytes))):]
 	if slices.ContainsFunc(rest, func(b byte) bool { return b != 0 }) {
@@ -86,7 +89,8 @@ func (d *Disk) tearBoundary() {
 	end := random.Below(d.stream.Draw(d.syncs, random.TornAt), 2*uint64(len(bytes)))
 	if end < uint64(len(bytes)) {
 		clear(bytes[end:])
-		slot.bytes, slot.torn = bytes, true
+		slot.bytes = bytes
+		slot.torn = true
 	}
 }
 
@@ -111,7 +115,8 @@ func (d *Disk) Recover() (journal.Recovery, error) {
 	// Drop the obsolete writes that firstNeeded has not found yet.
 	d.chain.trimBefore(d.boundaries.slots[r.Newest].First)
 	d.continueFrom(&r)
-	d.promised, d.crashed = r.Through, false
+	d.promised = r.Through
+	d.crashed = false
 	d.writeBoundary(len(d.chain.writes), &d.latest)
 	return r, nil
 }

@@ -101,7 +101,8 @@ func (d *Disk) applyWriteFault(before []byte) {
 	if victim < 0 || !d.mayDamageWrites() {
 		return // the write landed on unused space
 	}
-	target, number := d.chain.writeBytes(victim), d.chain.writes[victim].number
+	target := d.chain.writeBytes(victim)
+	number := d.chain.writes[victim].number
 	copy(target, bytes)
 	d.chain.overwrite(number, target)
 	d.report(number, frozen.WriteOverwritten)
@@ -185,7 +186,8 @@ func flip(bytes []byte, draw uint64) []byte {
 // isDamageHidden reports whether writes are damaged in a way that recovery cannot detect. That is
 // the case if no readable boundary covers all the writes that the server relies on.
 func (d *Disk) isDamageHidden() bool {
-	covered, ok := uint64(0), false
+	covered := uint64(0)
+	ok := false
 	for i := range d.boundaries.slots {
 		if p := &d.boundaries.slots[i]; p.bytes == nil {
 			covered = max(covered, p.Number)
@@ -222,6 +224,7 @@ func (d *Disk) Wipe() {
 	for i := range d.boundaries.slots {
 		d.boundaries.slots[i] = boundarySlot{bytes: []byte{}}
 	}
-	d.latest, d.reported = logSummary{}, raft.Persistence{}
+	d.latest = logSummary{}
+	d.reported = raft.Persistence{}
 	d.report(0, frozen.DiskLost)
 }

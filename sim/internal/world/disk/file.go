@@ -27,9 +27,11 @@ const fileSyncBase = (vtime.MaxOrdinal + 1) / 2
 // it returns the duration and the number of the sync. The number is 0 if the disk is full.
 func (d *Disk) WriteSnapshotFile(snapshot raft.Snapshot) (latency vtime.Duration, number uint64) {
 	f := &d.file
-	f.temporary, f.synced = snapshot, false
+	f.temporary = snapshot
+	f.synced = false
 	if d.condition.Full || !d.reserve(len(snapshot.Data)) {
-		f.temporary, d.failure = raft.Snapshot{}, DiskFull
+		f.temporary = raft.Snapshot{}
+		d.failure = DiskFull
 		return 0, 0
 	}
 	f.syncs++
@@ -55,7 +57,8 @@ func (d *Disk) RenameSnapshotFile() bool {
 		d.failure = SyncFailed
 		return false
 	}
-	f.durable, d.chain.superseded = f.temporary, f.temporary.Index
+	f.durable = f.temporary
+	d.chain.superseded = f.temporary.Index
 	f.abandon()
 	return true
 }

@@ -132,7 +132,8 @@ func (f *Files) Crash(d *Disk, ordinal uint64) (lost int) {
 	case fate < uint64(d.config.Torn)+uint64(d.config.Reorder):
 		f.keep(int(random.Below(d.stream.Draw(ordinal, random.WriteFate), uint64(count+1))))
 	}
-	lost, f.unsynced = len(f.unsynced), nil
+	lost = len(f.unsynced)
+	f.unsynced = nil
 	f.current = f.current[:0]
 	for _, d := range f.durable {
 		f.current = append(f.current, file{d.name, bytes.Clone(d.data)})

@@ -184,7 +184,8 @@ func (e *Exception) apply(fate Fate) Fate {
 		fate.Delay += e.By
 		fate.CopyDelay += e.By
 	case Copy:
-		fate.Copies, fate.CopyDelay = 2, fate.Delay+e.By
+		fate.Copies = 2
+		fate.CopyDelay = fate.Delay + e.By
 	}
 	return fate
 }

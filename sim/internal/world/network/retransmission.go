@@ -43,7 +43,8 @@ func (n *Network) StoreLost(m *raft.Message, earlier uint32) (handle uint32, aft
 	}
 	handle = n.Store(m, 1)
 	kept := &n.inFlight.slots[handle]
-	kept.losses, kept.lost = losses, true
+	kept.losses = losses
+	kept.lost = true
 	return handle, after
 }
 
@@ -59,9 +60,11 @@ func (n *Network) Retransmit(handle uint32, number uint64, now vtime.Time, bytes
 	if number <= l.closedThrough {
 		return Fate{}
 	}
-	profile, fault := &n.profiles[l.profile], &n.conditions[l.condition].Condition
+	profile := &n.profiles[l.profile]
+	fault := &n.conditions[l.condition].Condition
 	fate := l.send(profile, fault, l.stream.For(number).Again(kept.losses), now, bytes)
-	kept.sentAt, kept.lost = l.idleAt, fate.Copies == 0
+	kept.sentAt = l.idleAt
+	kept.lost = fate.Copies == 0
 	if kept.lost {
 		kept.losses++
 		fate.Delay = profile.backOff(kept.losses)
@@ -80,7 +83,8 @@ func (n *Network) Disconnect(id raft.ServerID) {
 		return
 	}
 	for other := range n.links {
-		out, in := &n.links[id][other], &n.links[other][id]
+		out := &n.links[id][other]
+		in := &n.links[other][id]
 		out.closedThrough, in.closedThrough = out.sent, in.sent
 	}
 }

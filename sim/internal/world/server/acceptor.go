@@ -18,7 +18,8 @@ type acceptorDriver struct {
 
 func newAcceptorDriver(g *guestDriver, a guest.Acceptor) *acceptorDriver {
 	g.disk.KeepSlots()
-	g.rules.Accepts, g.traits.mayOmitNoOp = true, false
+	g.rules.Accepts = true
+	g.traits.mayOmitNoOp = false
 	return &acceptorDriver{g, a}
 }
 
@@ -64,7 +65,8 @@ func (d *acceptorDriver) handleInput() {
 func (d *acceptorDriver) recordStep() {
 	previous := d.recorded
 	d.recorded = d.currentState()
-	before, after := &previous, &d.recorded
+	before := &previous
+	after := &d.recorded
 	switch {
 	case d.out.InstallSnapshot:
 		d.recordRole(before, after)
@@ -145,7 +147,8 @@ type Slots struct {
 // SlotsOnDisk returns the contents of an acceptor's disk. Only the protocol can decode them, so
 // SlotsOnDisk starts a temporary acceptor from the disk and queries it without stepping it.
 func (s *Server) SlotsOnDisk() Slots {
-	d, durable := s.asAcceptor(), s.disk.Durable()
+	d := s.asAcceptor()
+	durable := s.disk.Durable()
 	start := d.restartFrom(&durable)
 	start.Random, start.Stalls = func(int) int { return 0 }, nil
 	slots := Slots{Base: start.Disk.Base, Chosen: start.Disk.Snapshot.Index}

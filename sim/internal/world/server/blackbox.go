@@ -79,8 +79,12 @@ func (b *box) close() {
 	if b.impl != nil {
 		b.impl.Close()
 	}
-	b.impl, b.queue, b.next = nil, nil, 0
-	b.lost, b.syncs, b.barrier = nil, nil, 0
+	b.impl = nil
+	b.queue = nil
+	b.next = 0
+	b.lost = nil
+	b.syncs = nil
+	b.barrier = 0
 }
 
 // call runs f, which calls the black box. If the black box panics with an error, as a module does,
@@ -186,7 +190,8 @@ func (s *Server) Describe() {
 	if slices.ContainsFunc(b.queue[b.next:], func(a action) bool { return a.kind == panicAction }) {
 		return // the black box has failed, and must not be called again
 	}
-	b.queue, b.next = nil, 0
+	b.queue = nil
+	b.next = 0
 	b.busy = true
 	b.call(b.impl.Describe)
 	b.busy = false

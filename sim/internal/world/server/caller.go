@@ -37,7 +37,8 @@ type Caller struct {
 // late or repeated report is the same as a false one.
 func (s *Server) NotifyFalseUnreachable(id raft.ServerID) {
 	s.emit(record.Record{Kind: record.Unreachable, Peer: id, Term: s.recorded.term, Success: true})
-	s.in.Type, s.in.Target = raft.Unreachable, id
+	s.in.Type = raft.Unreachable
+	s.in.Target = id
 	s.step()
 }
 

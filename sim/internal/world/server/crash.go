@@ -25,12 +25,16 @@ func resetHeld(held []HeldMessage) []HeldMessage {
 // clearVolatile discards the server's volatile state.
 func (s *Server) clearVolatile() {
 	s.store.Reset(s.config.Store)
-	s.applied, s.applyThrough, s.members = 0, 0, s.founders
+	s.applied = 0
+	s.applyThrough = 0
+	s.members = s.founders
 	s.changeTarget = raft.Membership{}
 	s.pending = pendingActions{stable: s.disk.Stable()}
-	s.held, s.released = resetHeld(s.held), 0
+	s.held = resetHeld(s.held)
+	s.released = 0
 	s.waiting = s.waiting[:0]
-	s.reads, s.droppedReads = s.reads[:0], 0
+	s.reads = s.reads[:0]
+	s.droppedReads = 0
 	s.snapshot.clear()
 	s.scheduleSnapshot(0)
 	s.busy = false
@@ -73,7 +77,8 @@ var errLogLost = errors.New(frozen.LogUnrepairable)
 // cannot be trusted. The server must then stay down permanently, because it cannot know what it has
 // promised. It also fails, but may be tried again, if [Server.HasFailedRestore] is then true.
 func (s *Server) Restart() (ok bool) {
-	s.busy, s.restoreFailed = true, false
+	s.busy = true
+	s.restoreFailed = false
 	recovered, err := s.disk.Recover()
 	s.recordDamage()
 	if err == nil && recovered.Lacks != (raft.Loss{}) && !s.traits.repairs {
@@ -88,7 +93,8 @@ func (s *Server) Restart() (ok bool) {
 		s.emit(record.Record{Kind: record.Crashed, Text: frozen.RestoreFailed})
 		return false
 	}
-	s.state, s.busy = Running, true
+	s.state = Running
+	s.busy = true
 	s.boots++
 	s.driver.boot(&recovered)
 	s.driver.finishBoot(&recovered)

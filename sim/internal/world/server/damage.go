@@ -49,7 +49,9 @@ func (s *Server) ForceNewCluster(term raft.Term, command string, founders raft.M
 	}
 	term = max(term, recovered.Snapshot.Term+1, s.config.Caller.InitialSnapshot.Term+1)
 	hard := recovered.HardState // keeps any field that a user has added
-	hard.CurrentTerm, hard.VotedFor, hard.Lacks = term, raft.None, raft.Loss{}
+	hard.CurrentTerm = term
+	hard.VotedFor = raft.None
+	hard.Lacks = raft.Loss{}
 	out := raft.Output{
 		SaveHardState: true, HardState: hard, SaveFrom: s.disk.Persistence().Index + 1,
 	}

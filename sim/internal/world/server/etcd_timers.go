@@ -20,7 +20,9 @@ func (s *Server) hasEtcdTimers() bool {
 // adjustEtcdTimers delays each timer that the last step armed until the tick on which it would
 // expire in etcd.
 func (s *Server) adjustEtcdTimers() {
-	t, role, now := &s.timers, s.recorded.role, s.recorder.Now()
+	t := &s.timers
+	role := s.recorded.role
+	now := s.recorder.Now()
 	if s.out.Arm.Has(raft.MinElectionTimer) {
 		t.armAt(raft.MinElectionTimer, now.Add(t.untilTickAfter(t.config.MinElection, now)))
 	}

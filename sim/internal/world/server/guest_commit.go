@@ -16,7 +16,8 @@ type deferredCommit struct {
 // deferCommit removes a commit that must wait from the view and the output of the last step, or
 // adds one whose write has become durable. The argument shown is the commit in the previous view.
 func (d *guestDriver) deferCommit(shown raft.LogState) {
-	v, out := &d.lastView, &d.out
+	v := &d.lastView
+	out := &d.out
 	if d.in.Type == raft.Persisted && d.deferred.write <= d.disk.Stable() {
 		out.ApplyThrough = max(out.ApplyThrough, d.deferred.applyThrough)
 		d.deferred = deferredCommit{}

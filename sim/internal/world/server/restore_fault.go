@@ -26,7 +26,8 @@ func (s *Server) loadStore(data string) error {
 	}
 	draw := s.timers.stream.Draw(s.boots+uint64(len(data)), random.RestoredBytes)
 	err := s.store.Restore(data[:random.Below(draw, uint64(len(data)))])
-	s.prefixRejected, s.metFailRestore = err != nil, true
+	s.prefixRejected = err != nil
+	s.metFailRestore = true
 	return err
 }
 

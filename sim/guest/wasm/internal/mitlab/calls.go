@@ -54,7 +54,8 @@ func (f function) callFor(message reflect.Value, args ...any) results {
 	if !f.value.IsValid() {
 		fail("api", "the solution lacks the lab's %s method", f.name)
 	}
-	t, passed := f.value.Type(), lab.Arguments[f.name]
+	t := f.value.Type()
+	passed := lab.Arguments[f.name]
 	in := make([]reflect.Value, t.NumIn())
 	if t.IsVariadic() && len(in) > len(args) {
 		in = in[:len(in)-1]

@@ -18,10 +18,12 @@ const (
 
 // describeMessage returns the fields of a request or a reply, or "" if its type is unknown.
 func describeMessage(name string, data []byte) string {
-	method, value := string(data[headerSize:][:data[idSize]]), data[headerSize+int(data[idSize]):]
+	method := string(data[headerSize:][:data[idSize]])
+	value := data[headerSize+int(data[idSize]):]
 	parameter := 1
 	if method == "" {
-		method, parameter = strings.TrimSuffix(name, replySuffix), 2
+		method = strings.TrimSuffix(name, replySuffix)
+		parameter = 2
 	}
 	if lab.Raft == nil || len(value) == 0 {
 		return ""

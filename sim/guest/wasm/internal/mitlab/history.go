@@ -28,7 +28,8 @@ const (
 func loadHistory() *history {
 	m := &history{commands: map[int]string{}, states: map[int][]byte{}}
 	for file := blackbox.Load(historyFile); len(file) > 0; {
-		index, size := binary.LittleEndian.Uint32(file[1:]), binary.LittleEndian.Uint32(file[5:])
+		index := binary.LittleEndian.Uint32(file[1:])
+		size := binary.LittleEndian.Uint32(file[5:])
 		if data := file[recordHeader:][:size]; file[0] == stateKind {
 			m.states[int(index)] = data
 		} else {

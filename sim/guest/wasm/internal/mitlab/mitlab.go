@@ -100,7 +100,8 @@ func start(config *blackbox.Config) blackbox.Server {
 			fail("api", "guest.settings.calm_after: %v", err)
 		}
 		time.AfterFunc(at-time.Duration(hostNow()), func() {
-			s.healed, threads.MayStall = true, false
+			s.healed = true
+			threads.MayStall = false
 		})
 	}
 	peers := s.network.connect(parameterOfMake(func(t reflect.Type) bool {
@@ -133,11 +134,13 @@ func (s *server) reportRoles() {
 	lastTerm := 0
 	for range s.poll {
 		state := s.getState.call()
-		term, isLeader := state.integer(), state.boolean()
+		term := state.integer()
+		isLeader := state.boolean()
 		if term == lastTerm && isLeader == s.isLeader || term < 0 {
 			continue
 		}
-		lastTerm, s.isLeader = term, isLeader
+		lastTerm = term
+		s.isLeader = isLeader
 		role := blackbox.Follower
 		if isLeader && term > 0 {
 			role = blackbox.Leader

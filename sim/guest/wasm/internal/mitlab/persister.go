@@ -29,14 +29,16 @@ func (d *disk) load() reflect.Value {
 	d.setFile(blackbox.Load(persisterFile))
 	if d.used {
 		// An empty part must be nil, because the Persister of 2020 returns what it is given.
-		state, snapshot := append([]byte(nil), d.state...), append([]byte(nil), d.snapshot...)
+		state := append([]byte(nil), d.state...)
+		snapshot := append([]byte(nil), d.snapshot...)
 		save := methodOf(made, "SaveStateAndSnapshot")
 		if !save.value.IsValid() {
 			save = methodOf(made, "Save")
 		}
 		save.call(state, snapshot)
 	}
-	readState, readSnapshot := methodOf(made, "ReadRaftState"), methodOf(made, "ReadSnapshot")
+	readState := methodOf(made, "ReadRaftState")
+	readSnapshot := methodOf(made, "ReadSnapshot")
 	d.read = func() (_, _ []byte) { return readState.call().bytes(), readSnapshot.call().bytes() }
 	if p, ok := made.Interface().(labPersister); ok { // avoid the cost of reflection
 		d.read = func() (_, _ []byte) { return p.ReadRaftState(), p.ReadSnapshot() }

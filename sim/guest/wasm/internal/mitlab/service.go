@@ -125,7 +125,8 @@ func (s *server) Submit(_ uint64, data []byte) {
 		s.healed = true
 	}
 	started := s.start.call(command)
-	index, isLeader := started.integer(), started.boolean()
+	index := started.integer()
+	isLeader := started.boolean()
 	if isLeader != s.isLeader {
 		s.pollRole()
 	}
@@ -205,7 +206,8 @@ func (v *service) apply(index int, command string) {
 	if index != v.applied+1 {
 		v.failOrder(index)
 	}
-	v.applied, v.before = index, -1
+	v.applied = index
+	v.before = -1
 	if command != "" {
 		blackbox.Applied(uint64(index), []byte(command))
 		if v.appliedAt[command] == 0 {
@@ -238,7 +240,8 @@ func (v *service) failOrder(index int) {
 // tester's since 2022, the snapshot consists of two gob values: its index and a list.
 func (v *service) takeSnapshot() {
 	var snapshot bytes.Buffer
-	state, e := blackbox.Snapshot(), gob.NewEncoder(&snapshot)
+	state := blackbox.Snapshot()
+	e := gob.NewEncoder(&snapshot)
 	e.Encode(v.applied)
 	e.Encode([]any{string(state)})
 	if v.history != nil {

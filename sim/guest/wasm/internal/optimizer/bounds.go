@@ -79,7 +79,8 @@ func (in instruction) overwrites() (b base, ok bool) {
 
 // base emits the opBase with which code, the rest of a node, starts.
 func (e *emitter) base(n *node, code []instruction) {
-	b, end := code[0].base, code[0].n
+	b := code[0].base
+	end := code[0].n
 	switch bound := e.checked.bounds[b]; {
 	case b == baseFrame || b == baseZero:
 		if bound == 0 {

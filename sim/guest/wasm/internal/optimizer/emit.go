@@ -229,7 +229,9 @@ func (e *emitter) node(n, following *node, isLabeled bool) {
 	if n.entry != nil {
 		e.ops(op(opI32Const, 0), op(opLocalSet, e.resume))
 	}
-	taken, next, code := n.taken, n.next, n.code
+	taken := n.taken
+	next := n.next
+	code := n.code
 	if taken != nil && taken == following && next != following {
 		taken, next = next, taken
 		if last := &code[len(code)-1]; last.op.negated() != 0 {

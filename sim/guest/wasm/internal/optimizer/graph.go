@@ -63,7 +63,10 @@ func (f *function) cutAfterPanics(panics []bool) {
 			continue
 		}
 		after := b.next
-		b.code, b.taken, b.next, b.cold = append(b.code, op(opReturn, 0)), nil, nil, true
+		b.code = append(b.code, op(opReturn, 0))
+		b.taken = nil
+		b.next = nil
+		b.cold = true
 		if !after.startsWithCall() {
 			f.entries = slices.DeleteFunc(f.entries, func(e entry) bool { return e.block == after })
 		}

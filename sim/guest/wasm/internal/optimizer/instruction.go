@@ -152,7 +152,8 @@ type decoder struct {
 // take returns the next n bytes, where n is at most 8.
 func (d *decoder) take(n int) []byte {
 	if n > len(d.rest) {
-		d.failed, d.rest = true, nil
+		d.failed = true
+		d.rest = nil
 		return make([]byte, 8)
 	}
 	taken := d.rest[:n]
@@ -164,7 +165,8 @@ func (d *decoder) take(n int) []byte {
 func (d *decoder) below(limit int64) int64 {
 	value, n := binary.Uvarint(d.rest)
 	if n <= 0 || value >= uint64(limit) {
-		d.failed, d.rest = true, nil
+		d.failed = true
+		d.rest = nil
 		return 0
 	}
 	d.rest = d.rest[n:]
@@ -213,7 +215,8 @@ func (m *Module) decode(body []byte) (locals []byte, code []instruction, table [
 
 // instruction reads an instruction, except for the labels of a br_table.
 func (d *decoder) instruction() instruction {
-	in, ok := op(opcode(d.take(1)[0]), 0), true
+	in := op(opcode(d.take(1)[0]), 0)
+	ok := true
 	switch c := in.op; {
 	case c >= opBlock && c <= opIf:
 		ok = d.take(1)[0] == typeNone

@@ -25,7 +25,8 @@ type item struct {
 // nodesOf returns the nodes of a function in the order of [reachable].
 func nodesOf(f *function) []*node {
 	blocks := reachable(f.entries)
-	nodes, byBlock := make([]*node, len(blocks)), make(map[*block]*node, len(blocks))
+	nodes := make([]*node, len(blocks))
+	byBlock := make(map[*block]*node, len(blocks))
 	for i, b := range blocks {
 		nodes[i] = &node{code: b.code, cold: b.cold, failure: b.failure}
 		byBlock[b] = nodes[i]
@@ -63,7 +64,8 @@ func arrange(roots []*node) []item {
 			a.visit(root)
 			// The nodes of a later root can lead to those of an earlier one, but not the reverse.
 			slices.Reverse(a.items)
-			all, a.items = append(a.items, all...), nil
+			all = append(a.items, all...)
+			a.items = nil
 		}
 	}
 	return all
@@ -73,7 +75,9 @@ func arrange(roots []*node) []item {
 // becomes a loop, whose body is arranged without the edges to its first node.
 func (a *arranger) visit(n *node) {
 	a.count++
-	n.index, n.low, n.pending = a.count, a.count, true
+	n.index = a.count
+	n.low = a.count
+	n.pending = true
 	height := len(a.stack)
 	a.stack = append(a.stack, n)
 	successors := [...]*node{n.taken, n.next} // the one that is visited last is placed first

@@ -201,7 +201,8 @@ func (p *parser) add(in instruction) {
 // finish ends the current block with an instruction after which nothing runs.
 func (p *parser) finish(in instruction) {
 	p.add(in)
-	p.current, p.operands = nil, 0
+	p.current = nil
+	p.operands = 0
 }
 
 // branch ends the current block with a conditional branch.
@@ -210,7 +211,9 @@ func (p *parser) branch(taken, next *block) {
 	if p.failed {
 		p.current = new(block)
 	}
-	p.current.taken, p.current.next, p.operands = taken, next, 0
+	p.current.taken = taken
+	p.current.next = next
+	p.operands = 0
 }
 
 // jump ends the current block with a jump to a segment.
@@ -219,10 +222,12 @@ func (p *parser) jump(segment int) {
 		return
 	}
 	if !p.hasFrame {
-		p.frame, p.hasFrame = -p.sp, true
+		p.frame = -p.sp
+		p.hasFrame = true
 	}
 	p.require(segment > 0 && p.sp == -p.frame && p.operands == 0)
-	p.current.next, p.current = p.segments[segment], nil
+	p.current.next = p.segments[segment]
+	p.current = nil
 }
 
 // frameMax is the size of the largest frame that is optimized. The frame's bounds are checked
@@ -248,7 +253,9 @@ func (p *parser) parseEnd() {
 			p.require(p.sp == after.sp && p.operands == 0)
 			p.current.next = after.block
 		}
-		p.current, p.sp, p.ifs = after.block, after.sp, p.ifs[:last]
+		p.current = after.block
+		p.sp = after.sp
+		p.ifs = p.ifs[:last]
 		return
 	}
 	p.require(p.segment+1 < len(p.segments))
@@ -257,7 +264,8 @@ func (p *parser) parseEnd() {
 	}
 	p.jump(p.segment + 1)
 	p.segment++
-	p.current, p.sp = p.segments[p.segment], -p.frame
+	p.current = p.segments[p.segment]
+	p.sp = -p.frame
 	// Without a jump from segment 0, the frame is unknown. That is harmless if no code follows.
 	p.require(p.hasFrame || len(p.rest) == 0)
 }
@@ -296,7 +304,8 @@ func (p *parser) parseCall(call instruction) {
 	switch {
 	case p.accept(op(opBrIf, unwindDepth)) == nil: // the callee must not suspend the goroutine
 	case len(p.ifs) > 0: // runtime.sigpanic or runtime.morestack, which never return 0
-		p.current.cold, p.current.failure = true, true
+		p.current.cold = true
+		p.current.failure = true
 		p.finish(op(opReturn, 0))
 	default:
 		p.branch(p.unwind, new(block))

@@ -36,7 +36,8 @@ const nilPage = 4096
 
 // simplify returns a simplified copy of a block's code.
 func (s *simplifier) simplify(code []instruction) []instruction {
-	s.code, s.stack = make([]instruction, 0, len(code)+4), s.stack[:0]
+	s.code = make([]instruction, 0, len(code)+4)
+	s.stack = s.stack[:0]
 	for _, in := range code {
 		s.add(in)
 	}
@@ -150,15 +151,19 @@ func (s *simplifier) extendPointer(in instruction) bool {
 // rebase replaces the address of a load or store with an opBase if possible, and returns the new
 // offset.
 func (s *simplifier) rebase(address operand, access instruction) int64 {
-	in, offset := &s.code[address.at], access.n
+	in := &s.code[address.at]
+	offset := access.n
 	var from base
 	switch {
 	case in.op == opFrame:
-		from, offset = baseFrame, offset+in.n
+		from = baseFrame
+		offset += in.n
 	case in.op == opI32Const && in.n >= 0 && in.n+offset+access.op.width() <= s.Memory:
-		from, offset = baseZero, offset+in.n
+		from = baseZero
+		offset += in.n
 	case address.length > 0:
-		from, offset = base(in.n), offset+address.plus
+		from = base(in.n)
+		offset += address.plus
 		if in.op == opGlobalGet {
 			from = baseG
 		}

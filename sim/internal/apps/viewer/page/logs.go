@@ -74,7 +74,8 @@ func (o *outline) observe(r *record.Record) {
 	leads := func() bool { return o.servers.Server(r.Server).Role == raft.Leader }
 	led := leads()
 	o.servers.Observe(r)
-	o.events, o.records = r.Event, o.records+1
+	o.events = r.Event
+	o.records++
 	if o.firstLeaderLoss == 0 && led && !leads() {
 		o.firstLeaderLoss = r.Event
 	}

@@ -116,7 +116,8 @@ func (r *Reader) readChart(p Program, values *syntax.Node, o origin) {
 		paths = []string{vaultConfig(values)}
 	}
 	if IsStandalone(values) { // there is one server, regardless of the number of replicas
-		s.Replicas, s.IsService = nil, true
+		s.Replicas = nil
+		s.IsService = true
 	}
 	for _, path := range paths {
 		if n := values.Get(path); n.Is(syntax.Map) {

@@ -33,7 +33,8 @@ func isJSONPatch(root *syntax.Node) bool {
 func (r *Reader) readJSONPatch(root *syntax.Node, o origin) {
 	const flags = "/cluster/etcd/extraArgs/"
 	for _, operation := range root.Items() {
-		op, target := operation.Get("op").Text(), operation.Get("path").Text()+"/"
+		op := operation.Get("op").Text()
+		target := operation.Get("path").Text() + "/"
 		isTalos := strings.HasPrefix(target, "/cluster/") || strings.HasPrefix(target, "/machine/")
 		setsFlags := strings.HasPrefix(target, flags) || strings.HasPrefix(flags, target)
 		value := operation.Get("value")

@@ -12,7 +12,8 @@ func (r *Reader) readTopology(root *syntax.Node, o origin) (found bool) {
 			}
 			at := o.at(server.Line)
 			s := &Source{Position: at, Program: name, IsProcess: true, Container: &at}
-			s.IsService, found = true, true
+			s.IsService = true
+			found = true
 			configs := []*syntax.Node{root.Get("server_configs." + name), server.Get("config")}
 			if name == "tikv" { // PD's configuration contains the number of replicas
 				configs = append(configs, root.Get("server_configs.pd"))

@@ -38,7 +38,8 @@ func SplitCommands(src string) ([]Command, *Error) {
 			s.at, s.delimiter, s.reader = s.at+len(m[0]), m[1], len(s.commands)
 		case strings.HasPrefix(rest, "&&"), strings.HasPrefix(rest, "||"):
 			s.endCommand()
-			s.at, s.conditional = s.at+2, true
+			s.at += 2
+			s.conditional = true
 		case strings.IndexByte("\n;&|()", c) >= 0:
 			s.endCommand()
 			s.at++
@@ -84,14 +85,16 @@ func skipLine(s string) string {
 func (s *splitter) endCommand() {
 	if len(s.words) > 0 {
 		s.commands = append(s.commands, Command{Words: s.words, IsConditional: s.conditional})
-		s.words, s.conditional = nil, false
+		s.words = nil
+		s.conditional = false
 	}
 }
 
 // readHereDocument gives the document to the last command of the pipeline that reads it, which
 // names the file in "cat <<EOF | tee FILE".
 func (s *splitter) readHereDocument() {
-	start, end := s.at, s.at
+	start := s.at
+	end := s.at
 	for line := range strings.Lines(s.src[start:]) {
 		s.at += len(line)
 		if strings.Trim(line, " \t\n\"'") == s.delimiter {
@@ -124,7 +127,8 @@ func (s *splitter) readWord() *Error {
 // tokenLength returns the length of the quoted string, substitution, escape, or byte at the start
 // of s, or -1 if it is unterminated.
 func tokenLength(s string, depth int) int {
-	opener, closer := 1, s[:1]
+	opener := 1
+	closer := s[:1]
 	switch {
 	case depth > MaxDepth:
 		return -1

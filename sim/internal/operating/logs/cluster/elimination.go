@@ -11,7 +11,8 @@ import (
 // only if there is a log for every server, and none is a short excerpt without a start.
 func (d *directory) joinByElimination(log *lines.Log) {
 	const longestExcerpt = 500 // lines
-	names, short := d.namesIn(log), nameSet(d.anonymous)
+	names := d.namesIn(log)
+	short := nameSet(d.anonymous)
 	for i := range log.Facts {
 		if f := &log.Facts[i]; f.Kind == lines.Restored || f.Line > longestExcerpt {
 			short = short.without(d.writers[i : i+1])
@@ -43,7 +44,8 @@ func (d *directory) joinByElimination(log *lines.Log) {
 func (d *directory) namesIn(log *lines.Log) map[string]nameSet {
 	names := make(map[string]nameSet)
 	for i := range log.Facts {
-		f, place := &log.Facts[i], d.writers[i]
+		f := &log.Facts[i]
+		place := d.writers[i]
 		mayBeOwn := f.Kind == lines.GrantReceived || f.Kind == lines.PeerAddress ||
 			f.Kind == lines.MemberRemoved // the peer can be the writer itself
 		if !slices.Contains(d.anonymous, place) || mayBeOwn {

@@ -39,7 +39,8 @@ func (c *Cluster) ISOTime(at time.Time) string {
 		layout = "--01-02T15:04:05.000"
 	case c.UTCOffset != 0:
 		zone := time.FixedZone("", int(c.UTCOffset/time.Second))
-		at, layout = at.Add(-c.UTCOffset).In(zone), layout+"-07:00"
+		at = at.Add(-c.UTCOffset).In(zone)
+		layout += "-07:00"
 	}
 	return at.Format(layout)
 }

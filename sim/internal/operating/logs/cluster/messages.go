@@ -16,7 +16,8 @@ type messageKey struct {
 // link sets the cause of each entry that logs the receipt of a message to the entry that logs its
 // sending. Indistinguishable messages are not linked.
 func link(logs []serverLog) {
-	causes, arrived := make(map[messageKey]*entry), make(map[messageKey]*entry)
+	causes := make(map[messageKey]*entry)
+	arrived := make(map[messageKey]*entry)
 	for _, log := range logs {
 		for i := range log {
 			key := log[i].sends()
@@ -29,7 +30,8 @@ func link(logs []serverLog) {
 	}
 	for _, log := range logs {
 		for i := range log {
-			m, key := &log[i], log[i].receives()
+			m := &log[i]
+			key := log[i].receives()
 			if key.what == 0 || key.term == 0 || m.Peer == m.Server {
 				continue
 			}

@@ -80,7 +80,8 @@ func (d *directory) places(log *lines.Log) (hosts, files []string) {
 	files = make([]string, len(d.servers))
 	var seen raft.ServerSet
 	for i := range log.Facts {
-		s, id := &log.Streams[log.Facts[i].Stream], d.id(d.writers[i])
+		s := &log.Streams[log.Facts[i].Stream]
+		id := d.id(d.writers[i])
 		if !seen.Has(id) {
 			hosts[id-1], files[id-1], seen = s.Name, s.File, seen.With(id)
 		}

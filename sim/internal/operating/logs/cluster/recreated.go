@@ -16,7 +16,8 @@ func (c *Cluster) dropOldCluster(logs []serverLog) {
 	for i, log := range logs {
 		starts[i] = log.lastRecreation()
 		if starts[i] > 0 && log[starts[i]].from.After(c.Recreated) {
-			c.Recreated, oldEnd = log[starts[i]].from, log[starts[i]-1].from
+			c.Recreated = log[starts[i]].from
+			oldEnd = log[starts[i]-1].from
 		}
 	}
 	for i, log := range logs {
@@ -43,7 +44,8 @@ func (l serverLog) isFreshAt(at int, oldEnd time.Time) bool {
 // lastRecreation returns the index of the last start after which a term got a leader again, or 0. A
 // server that merely lost its disk learns the current term instead.
 func (l serverLog) lastRecreation() (at int) {
-	start, led := 0, raft.Term(0)
+	start := 0
+	led := raft.Term(0)
 	for i := range l {
 		m := &l[i]
 		previous := &l[max(i-1, 0)]
@@ -77,7 +79,8 @@ func (m *entry) reusesTerm(led raft.Term) bool {
 // since returns the index of the start that is nearest to the creation of a cluster. Without one
 // within a minute, it returns that of the first later entry, or len(l).
 func (l serverLog) since(created time.Time) (at int) {
-	at, nearest := len(l), time.Minute
+	at = len(l)
+	nearest := time.Minute
 	for i := range slices.Backward(l) {
 		if apart := l[i].from.Sub(created); apart > time.Minute {
 			at = i

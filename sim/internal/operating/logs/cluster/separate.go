@@ -103,7 +103,8 @@ func groupsOf(log *lines.Log, d dates) []group {
 		return stream
 	}
 	for i := range all {
-		of[i], all[i].streams = i, []int{i}
+		of[i] = i
+		all[i].streams = []int{i}
 	}
 	first := make(map[string]int) // the first stream that mentions each name
 	for i := range log.Facts {
@@ -118,7 +119,8 @@ func groupsOf(log *lines.Log, d dates) []group {
 		for _, name := range names {
 			other, seen := first[name]
 			if !seen || name == "" {
-				first[name], other = f.Stream, f.Stream
+				first[name] = f.Stream
+				other = f.Stream
 				if isID(name) {
 					g.ids = append(g.ids, name)
 				}
@@ -183,7 +185,8 @@ func (g *group) places(log *lines.Log) (names nameSet) {
 func hostsWithSameID(log *lines.Log) nameSet {
 	hosts := make(map[string]nameSet)
 	for i := range log.Facts {
-		number, host := log.Facts[i].Self, log.Streams[log.Facts[i].Stream].Name
+		number := log.Facts[i].Self
+		host := log.Streams[log.Facts[i].Stream].Name
 		if host == "" || !isSmallID(number) {
 			continue
 		}

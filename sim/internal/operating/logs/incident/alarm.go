@@ -14,7 +14,8 @@ type Alarm struct {
 }
 
 func (a *analyzer) trackAlarms(e *Event) {
-	name, alarms := e.Text, &a.State.Alarms
+	name := e.Text
+	alarms := &a.State.Alarms
 	if e.Kind == lines.QuotaExceeded {
 		name = "NOSPACE"
 	}

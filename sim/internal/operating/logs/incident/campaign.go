@@ -45,7 +45,9 @@ func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 	case lines.VoteRequested, lines.RejectionReceived:
 		if s.role == 0 && e.Self != "" { // the log starts during an election
 			c := a.campaignOf(e.Server, e)
-			c.Elections, c.Open, c.PreVote = 1, true, e.Message == raft.PreVote
+			c.Elections = 1
+			c.Open = true
+			c.PreVote = e.Message == raft.PreVote
 			if !c.PreVote {
 				c.Term = e.Term
 			}
@@ -89,7 +91,8 @@ func (a *analyzer) noteRequest(s *serverState, e *Event) {
 	}
 	c = a.campaignOf(e.Peer, e)
 	if c.Elections == 0 {
-		c.Last, c.Open = e, false
+		c.Last = e
+		c.Open = false
 	}
 	if e.Kind == lines.VoteIgnored && s.leading == nil {
 		c.Ignored = e
@@ -110,6 +113,7 @@ func (a *analyzer) campaignOf(id raft.ServerID, e *Event) *Campaign {
 
 func (s *serverState) endCampaign() {
 	if s.campaign != nil {
-		s.campaign.Open, s.campaign = false, nil
+		s.campaign.Open = false
+		s.campaign = nil
 	}
 }

@@ -109,7 +109,8 @@ func (a *analyzer) clip(e *Event) *Event {
 	if !e.Until.After(a.To) {
 		return e
 	}
-	first, fact := *e, *e.Fact
+	first := *e
+	fact := *e.Fact
 	first.Fact = &fact
 	first.Until = time.Time{}
 	fact.Count = 0
@@ -132,7 +133,8 @@ func (a *analyzer) observe(e *Event) {
 	case lines.AlarmRaised, lines.AlarmDisarmed, lines.QuotaExceeded:
 		a.trackAlarms(e)
 	case lines.Started, lines.Restored:
-		s.role, s.term = lines.BecameFollower, e.Term
+		s.role = lines.BecameFollower
+		s.term = e.Term
 	case lines.BecameFollower, lines.BecamePreCandidate, lines.BecameCandidate, lines.BecameLeader:
 		if e.Kind == lines.BecameLeader && s.restored != nil && a.hasOnlyOneElection() {
 			a.Changes = append(a.Changes, s.restored) // the start explains the first election

@@ -79,7 +79,8 @@ func (s *serverState) reconnect(peer raft.ServerID, e *Event) {
 // its restart, this line ends its downtime.
 func (a *analyzer) noteAlive(id raft.ServerID, e *Event) {
 	a.Reached = a.Reached.With(id)
-	s, logEnd := &a.servers[id], a.Cluster.Server(id).To
+	s := &a.servers[id]
+	logEnd := a.Cluster.Server(id).To
 	switch {
 	case s.stop != nil && a.failsWithin(maxDelay, id, e),
 		s.refused != nil && a.failsWithin(time.Second, id, e):
@@ -92,7 +93,8 @@ func (a *analyzer) noteAlive(id raft.ServerID, e *Event) {
 	case s.stop == nil && a.isRefusing(s, e) && logEnd.Sub(s.closed.At) <= maxSkew:
 		a.addDowntime(id, e)
 	}
-	s.closed, s.refused = nil, nil
+	s.closed = nil
+	s.refused = nil
 }
 
 // failsWithin reports whether a connection to a server fails within d after e.
@@ -112,7 +114,8 @@ func (a *analyzer) noteFailure(s *serverState, e *Event) {
 		strings.Contains(e.Text, "reset by peer")
 	mayBeRunning := e.Text != "" && !closed && !strings.Contains(e.Text, "pipe")
 	if mayBeRunning || a.isStale(s, e) {
-		s.closed, s.refused = nil, nil
+		s.closed = nil
+		s.refused = nil
 	}
 	if s.moved {
 		return // it may still listen on its old address

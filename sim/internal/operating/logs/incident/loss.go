@@ -55,7 +55,8 @@ const maxDelay = 10 * time.Second
 func (a *analyzer) findCause(l *Leadership) {
 	consider := func(cause Cause, e *Event) {
 		if e != nil && (l.End == nil || a.isCertainlyBefore(e, l.End)) {
-			l.Cause, l.End = cause, e
+			l.Cause = cause
+			l.End = e
 		}
 	}
 	consider(Stopped, l.Stop)
@@ -73,7 +74,8 @@ func (a *analyzer) findCause(l *Leadership) {
 	}
 	a.findDowntime(l)
 	if l.End == nil && ordered && a.allLost(l) {
-		l.Cause, l.End = Unheard, l.lost[0]
+		l.Cause = Unheard
+		l.End = l.lost[0]
 	}
 	switch {
 	case l.Transfer == nil:
@@ -101,7 +103,8 @@ func (a *analyzer) findDowntime(l *Leadership) {
 			l.Down = d
 		}
 		if first && d.Stop == nil {
-			l.Cause, l.End = Crashed, d.From
+			l.Cause = Crashed
+			l.End = d.From
 		}
 		return
 	}

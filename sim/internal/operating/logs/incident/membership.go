@@ -52,7 +52,8 @@ func (a *analyzer) trackMembership(s *serverState, e *Event) {
 			}
 		}
 	case lines.ForcedNew:
-		s.forced, a.Forced = true, e
+		s.forced = true
+		a.Forced = e
 		a.Changes = append(a.Changes, e)
 	case lines.Configuration:
 		if !s.joining && s.isReplay(e) { // the log lacks the start
@@ -158,7 +159,8 @@ func (a *analyzer) assumeMembership() {
 	m := Membership{}
 	for i := range a.Cluster.Servers {
 		if a.Cluster.Servers[i].HasEtcdID() || !a.etcd && allLogged {
-			m.Voters, m.Size = m.Voters.With(raft.ServerID(i+1)), m.Size+1
+			m.Voters = m.Voters.With(raft.ServerID(i + 1))
+			m.Size++
 		}
 	}
 	if m.Size >= minVoters && !slices.ContainsFunc(a.Changes, isRemoval) {

@@ -40,7 +40,8 @@ func (a *analyzer) believed(leader raft.ServerID, term raft.Term, e *Event) *Lea
 	}
 	l := a.add(leader, term, e)
 	if s.role == 0 {
-		s.leading, s.hasLed = l, true
+		s.leading = l
+		s.hasLed = true
 	}
 	return l
 }
@@ -129,7 +130,8 @@ func (a *analyzer) precedes(l, other *Leadership) bool {
 
 // isWinUnlogged reports whether the log of a new leader is missing, or ends before its election.
 func (a *analyzer) isWinUnlogged(l *Leadership) bool {
-	e, own := l.Start, a.Cluster.Server(l.Leader)
+	e := l.Start
+	own := a.Cluster.Server(l.Leader)
 	if !own.HasLog {
 		return true
 	}

@@ -74,10 +74,12 @@ func mayBeReencoded(s []byte) bool {
 			return true
 		}
 		word := binary.LittleEndian.Uint64(s[at:])
-		spaces, backslashes := word-(' '+1)*ones, (word^'\\'*ones)-ones
+		spaces := word - (' '+1)*ones
+		backslashes := (word ^ '\\'*ones) - ones
 		for found := (spaces | backslashes) &^ word & highBits; found != 0; found &= found - 1 {
 			i := at + bits.TrailingZeros64(found)/8
-			before, after := s[i-1], s[i+1]
+			before := s[i-1]
+			after := s[i+1]
 			if s[i] <= ' ' && (isPunctuation[before] || isPunctuation[after]) ||
 				s[i] == '\\' && (after == 'u' || after == '/') {
 				return true
@@ -113,7 +115,8 @@ func canonical(line []byte) []byte {
 	if at < 0 || !bytes.HasSuffix(bytes.TrimRight(line, " ,"), []byte("}")) {
 		return line
 	}
-	out, rest := append(make([]byte, 0, len(line)), line[:at]...), line[at:]
+	out := append(make([]byte, 0, len(line)), line[:at]...)
+	rest := line[at:]
 	for startsWith(rest, '{') {
 		var record map[string]any
 		decoder := json.NewDecoder(bytes.NewReader(rest))

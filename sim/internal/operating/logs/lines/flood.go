@@ -47,7 +47,9 @@ func (r *Reader) skips(text []byte) bool {
 	if milestone { // a gap would join unrelated leaderships
 		for _, s := range r.streams[r.first:] {
 			r.omitted += len(s.facts)
-			s.facts, s.milestone, s.repetitive = s.facts[:0], 0, 0
+			s.facts = s.facts[:0]
+			s.milestone = 0
+			s.repetitive = 0
 		}
 	}
 	return true
@@ -61,6 +63,7 @@ func (r *Reader) skipsWarning(level Level) bool {
 	if !inFlood || level != t.level || level == Fatal {
 		return false
 	}
-	t.evicted, r.flood.skipped = t.evicted+1, r.line
+	t.evicted++
+	r.flood.skipped = r.line
 	return true
 }

@@ -13,7 +13,8 @@ func hashWords(h uint64, s []byte) uint64 {
 	s = s[:min(len(s), maxKey)]
 	done := 0
 	for i := nextSymbol(s, 0); i < len(s); i = nextSymbol(s, i+1) {
-		c, start := s[i], i
+		c := s[i]
+		start := i
 		if !marksVariable(s, i) {
 			continue
 		}

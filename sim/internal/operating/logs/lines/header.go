@@ -20,7 +20,8 @@ func headerOf(front []byte) (header, bool) {
 	for next, more := nextTimestamp(front, first.end); more; next, more = nextTimestamp(front,
 		next.end) {
 		if !syslog && len(bytes.Fields(front[h.own.end:next.begin])) > 3 {
-			h.begin, h.first = next.begin, next
+			h.begin = next.begin
+			h.first = next
 		}
 		h.own = next
 	}
@@ -34,7 +35,8 @@ func (h *header) name() []byte {
 			return name
 		}
 	}
-	lead, behind := h.front[h.begin:h.first.begin], h.front[h.first.end:]
+	lead := h.front[h.begin:h.first.begin]
+	behind := h.front[h.first.end:]
 	if len(behind) > 0 && behind[0] == ' ' {
 		host, rest := nextWord(behind) // syslog: host1 etcd[100]: ...
 		program, _ := nextWord(rest)

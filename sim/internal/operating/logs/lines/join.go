@@ -31,7 +31,9 @@ func (r *Reader) next(text []byte, last bool) (record []byte, size int) {
 			more = bytes.Replace(field, []byte(`": `), []byte(`":`), 1) // the JSON is indented
 		}
 		r.joined = append(r.joined, more...)
-		record, line, size = r.joined, more, size+n
+		record = r.joined
+		line = more
+		size += n
 	}
 	return record, size
 }

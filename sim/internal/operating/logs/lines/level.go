@@ -83,7 +83,8 @@ var endsOrStartsLevel = [256]bool{'[': true, '\t': true, '|': true, ':': true, '
 
 // levelAt returns the level that is adjacent to the punctuation at text[i], if there is one.
 func levelAt(text []byte, i int) (level Level, begin int) {
-	before, after := text[:i], text[i+1:]
+	before := text[:i]
+	after := text[i+1:]
 	c := text[i]
 	switch {
 	case c == '[' || c == '\t': // "[WARN]" in hclog, "\twarn\t" in zap's console format

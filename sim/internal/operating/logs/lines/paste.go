@@ -33,7 +33,9 @@ func (r *Reader) noteHeading(record []byte) {
 		if string(name) == r.heading {
 			r.gaps++
 		}
-		r.heading, r.latest, r.undated = r.names.intern(name), nil, nil
+		r.heading = r.names.intern(name)
+		r.latest = nil
+		r.undated = nil
 		r.header.stream, r.spare.stream = nil, nil
 	}
 }

@@ -52,7 +52,8 @@ func (r *Reader) isStray(name []byte) bool {
 	if slices.ContainsFunc(r.streams[r.first:], known) {
 		return false
 	}
-	own, n := prefixLength(r.rest), r.neighborPrefix()
+	own := prefixLength(r.rest)
+	n := r.neighborPrefix()
 	before, _, found := bytes.Cut(r.rest[:max(own, 0)], name)
 	again := slices.Concat([]byte{r.newline}, before, name)
 	isCutPrefix := r.line == 1 && n > 0 && n != own

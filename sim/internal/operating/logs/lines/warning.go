@@ -32,7 +32,8 @@ var failures = []string{
 
 // warn counts a record if it is an error or a warning.
 func (r *Reader) warn(text []byte) {
-	level, header := r.header.level, len(r.header.text)
+	level := r.header.level
+	header := len(r.header.text)
 	cached := level != 0 && r.header.matches(text, header)
 	if !cached {
 		level, header = levelOf(text)
@@ -58,7 +59,8 @@ func (r *Reader) warn(text []byte) {
 	if !cached && !r.header.matches(text, header) { // errors and warnings often alternate
 		r.header, r.spare = r.spare, r.header
 	}
-	s, at := r.header.stream, timestamp{}
+	s := r.header.stream
+	at := timestamp{}
 	if level == Fatal || !cached && !r.header.matches(text, header) {
 		s, at = r.streamOf(text, begin, end)
 		if at.resolution > 0 {

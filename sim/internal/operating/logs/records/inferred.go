@@ -65,7 +65,8 @@ func (p *player) emitInferred(until time.Time) {
 		if !m.at.Equal(p.last) {
 			p.begin(m.at)
 		}
-		p.line, p.last = nil, m.at
+		p.line = nil
+		p.last = m.at
 		if m.Kind == record.Finished {
 			m.Term = 0 // the term only identified the leadership
 		}

@@ -47,7 +47,8 @@ func match(events []cluster.Event) messages {
 		delete(inFlight, in)
 		in.message = 0 // one count for all messages of a link
 		counts[in]++
-		m.sent[sent], m.received[i] = counts[in], counts[in]
+		m.sent[sent] = counts[in]
+		m.received[i] = counts[in]
 	}
 	return m
 }

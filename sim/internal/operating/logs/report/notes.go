@@ -80,7 +80,8 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 
 // unparsed describes the fields that could not be parsed, and cites the first line of each.
 func (w *writer) unparsed() *sentence {
-	s, fields := w.say(""), []string{}
+	s := w.say("")
+	fields := []string{}
 	for _, u := range w.c.Log.Unparsed {
 		fields = append(fields, u.Field+" in "+text.Count(u.Count, "line"))
 		s.Evidence = append(s.Evidence, w.citationIn(u.File, w.c.Resolve(&u.First)))

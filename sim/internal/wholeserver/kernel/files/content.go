@@ -56,7 +56,8 @@ func (c *content) apply(w *write, twin *content) {
 	}
 	for offset, data := w.offset, w.data; len(data) > 0; {
 		n := copy(c.ownPage(offset/PageSize, twin)[offset%PageSize:], data)
-		offset, data = offset+int64(n), data[n:]
+		offset += int64(n)
+		data = data[n:]
 	}
 	if !w.keepsSize {
 		c.size = max(c.size, w.end())

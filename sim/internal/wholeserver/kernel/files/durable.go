@@ -96,7 +96,8 @@ func (s *System) persist(file *Node, count int) {
 
 // persistRange makes the data durable that a sync covers.
 func (s *System) persistRange(sync Sync) {
-	file, follows := sync.node, uint64(0)
+	file := sync.node
+	follows := uint64(0)
 	covers := func(w *write) bool {
 		isInside := len(w.data) == 0 || w.offset < sync.to && sync.from < w.end()
 		return w.number <= sync.writes && isInside
@@ -127,9 +128,11 @@ func (s *System) persistRange(sync Sync) {
 // stay unsynced, as far as their pages remain.
 func (s *System) persistTruncation(file *Node) {
 	at := slices.IndexFunc(file.unsynced, func(w write) bool { return w.data == nil })
-	earlier, size := file.unsynced[:at+1], file.unsynced[at].offset
+	earlier := file.unsynced[:at+1]
+	size := file.unsynced[at].offset
 	file.durable.resize(size)
-	cost, kept := -costOf(earlier), at+1
+	cost := -costOf(earlier)
+	kept := at + 1
 	for i := at - 1; i >= 0; i-- {
 		if w := earlier[i].within(0, pageEnd(size)); len(w.data) > 0 {
 			w.keepsSize = true

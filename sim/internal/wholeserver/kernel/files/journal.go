@@ -36,7 +36,8 @@ func (s *System) log(c change) uint64 {
 
 // changeNames applies entries as the change c.
 func (s *System) changeNames(c change, entries ...entry) {
-	number, last := s.changes+1, entries[len(entries)-1]
+	number := s.changes + 1
+	last := entries[len(entries)-1]
 	// Reordering the moves of directories could make one its own ancestor.
 	c.followsAll = last.dir != entries[0].dir && last.node.IsDir()
 	for _, e := range entries {
@@ -75,7 +76,8 @@ func (s *System) commit(number uint64) {
 		s.commitOldest(index + 1)
 		return
 	}
-	needed, needsAll := placeSet{}, false
+	needed := placeSet{}
+	needsAll := false
 	needed.add(&s.journal[index])
 	var committed, kept []change
 	for _, c := range slices.Backward(s.journal[:index+1]) {

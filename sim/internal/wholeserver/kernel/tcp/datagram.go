@@ -51,7 +51,8 @@ func (d *DatagramSocket) Send(b []byte, to Address) Error {
 	case len(b) > payloadMax:
 		return ErrTooLong
 	}
-	s, to := d.stack, to.orLocalhost()
+	s := d.stack
+	to = to.orLocalhost()
 	from, _ := s.udp.bind(d.Local, to) // cannot fail, because the socket has a port
 	g := &segment{kind: datagram, data: addresses(from, to) + string(b)}
 	machine, err := s.udp.route(to)

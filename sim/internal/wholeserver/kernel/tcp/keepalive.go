@@ -30,7 +30,8 @@ func (c *Conn) markAlive(at int64) { c.probes = probeState{aliveAt: at, sentAt: 
 
 // probeAt returns the time of the next call of [Conn.probe].
 func (c *Conn) probeAt() int64 {
-	k, p := &c.KeepAlive, &c.probes
+	k := &c.KeepAlive
+	p := &c.probes
 	switch {
 	case !k.Enabled:
 		return p.sentAt + keepAlive
@@ -42,7 +43,8 @@ func (c *Conn) probeAt() int64 {
 
 // probe sends a probe, or ends the connection if too many were lost.
 func (c *Conn) probe(now int64) {
-	k, p := &c.KeepAlive, &c.probes
+	k := &c.KeepAlive
+	p := &c.probes
 	if p.isPending {
 		c.markAlive(p.sentAt)
 	}
@@ -56,6 +58,7 @@ func (c *Conn) probe(now int64) {
 		c.err = ErrTimedOut
 	default:
 		c.stack.transmit(c.machine, &segment{kind: probe, from: c.id, to: c.peerID})
-		p.sentAt, p.isPending = now, true
+		p.sentAt = now
+		p.isPending = true
 	}
 }

@@ -36,7 +36,8 @@ func main() {
 	if split < 1 || args[0] != "syscall" && args[0] != "unix" {
 		log.Fatal("usage: derive syscall|unix NATIVE... -- LINUX...")
 	}
-	native, linux := byName(readAll(args[1:split])), readAll(args[split+1:])
+	native := byName(readAll(args[1:split]))
+	linux := readAll(args[split+1:])
 	derive := deriveSyscall
 	if args[0] == "unix" {
 		derive = deriveUnix
@@ -147,7 +148,8 @@ func (f *file) fieldTypes(list *ast.FieldList) (types []string) {
 // returns zero values and ENOSYS. The qualifier precedes the names of package syscall.
 func (d declaration) stub(qualifier string) string {
 	fn := d.node.(*ast.FuncDecl)
-	receiver, body := "", qualifier+"SimNotImplemented()"
+	receiver := ""
+	body := qualifier + "SimNotImplemented()"
 	if fn.Recv != nil {
 		receiver = "(" + d.source(fn.Recv.List[0].Type) + ") "
 	}
@@ -155,7 +157,8 @@ func (d declaration) stub(qualifier string) string {
 	for i, result := range results {
 		results[i] = "_ " + result
 		if i == len(results)-1 && (result == "error" || result == qualifier+"Errno") {
-			results[i], body = "err "+result, "err = "+body
+			results[i] = "err " + result
+			body = "err = " + body
 		}
 	}
 	return fmt.Sprintf("func %s%s(%s) (%s) { %s; return }\n", receiver, d.ident.Name,

@@ -50,7 +50,8 @@ var ErrNoBoundary = errors.New(frozen.NoBoundary)
 func Recover(
 	boundaries [2][]byte, external raft.Index, chain func(first uint64) []byte,
 ) (Recovery, error) {
-	newest, at := Boundary{}, -1
+	newest := Boundary{}
+	at := -1
 	for i := range boundaries {
 		b, err := readBoundary(boundaries[i])
 		if err == nil && (at < 0 || b.Sequence > newest.Sequence) {

@@ -77,7 +77,8 @@ func truncate(log *raft.Durable, last raft.LogState) {
 		log.Entries = log.Entries[:count]
 		return
 	}
-	log.Base, log.Entries = last, log.Entries[:0]
+	log.Base = last
+	log.Entries = log.Entries[:0]
 }
 
 // drop drops the entries through base. If the log does not contain base, it becomes an empty log
@@ -89,7 +90,8 @@ func drop(log *raft.Durable, base raft.LogState) {
 	}
 	kept := copy(log.Entries, log.Entries[count:])
 	clear(log.Entries[kept:]) // let the commands be garbage collected
-	log.Base, log.Entries = base, log.Entries[:kept]
+	log.Base = base
+	log.Entries = log.Entries[:kept]
 }
 
 // countThrough returns the number of entries in log up to and including the given entry. The
