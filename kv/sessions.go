@@ -66,6 +66,7 @@ func (s *Store) open(id uint64) {
 	if len(t.slots) == 0 {
 		t.slots = append(t.slots, session{})
 	}
+
 	slot, known := t.slotOf[id]
 	switch {
 	case known:
@@ -77,6 +78,7 @@ func (s *Store) open(id uint64) {
 		slot = t.slots[0].later
 		s.end(slot)
 	}
+
 	t.slotOf[id] = slot
 	t.slots[slot] = session{id: id, used: id}
 	t.link(slot)
@@ -116,10 +118,12 @@ func (s *Store) applyInSession(position uint64, c *Command) Result {
 	if !known {
 		return Result{Status: NoSession}
 	}
+
 	t.unlink(slot)
 	t.link(slot)
 	sess := &t.slots[slot]
 	sess.used = position
+
 	result := Result{Status: Superseded}
 	switch {
 	case c.Sequence == sess.sequence:

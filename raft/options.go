@@ -11,11 +11,13 @@ func resolved(o Options) Options {
 		o.TrailingEntries, o.RetainedMax) < 0 {
 		panic(fmt.Sprintf("raft: a limit below 0 in %+v", o))
 	}
+
 	o.BatchMax = cmp.Or(o.BatchMax, DefaultBatchMax)
 	o.InflightMax = cmp.Or(o.InflightMax, DefaultInflightMax)
 	o.ProposalsMax = cmp.Or(o.ProposalsMax, DefaultProposalsMax)
 	o.SnapshotChunk = cmp.Or(o.SnapshotChunk, DefaultSnapshotChunk)
 	o.RetainedMax = cmp.Or(o.RetainedMax, DefaultRetainedMax)
+
 	if o.LeaseReads && !o.CheckQuorum {
 		panic("raft: LeaseReads without CheckQuorum: voters could depose a leader during its lease")
 	}

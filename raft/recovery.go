@@ -26,7 +26,8 @@ func (n *Node) catchUpWithSnapshot() {
 		n.owed.discardLog = true
 	}
 	if n.CurrentTerm < n.snapshot.Term {
-		n.CurrentTerm, n.VotedFor = n.snapshot.Term, None // no vote of that term has left
+		n.CurrentTerm = n.snapshot.Term
+		n.VotedFor = None // no vote of that term has left
 		n.owed.hardState = true
 	}
 }
@@ -52,7 +53,9 @@ func (n *Node) ignoresEntries(m *Message) bool {
 	if len(m.Entries) == 0 {
 		return false
 	}
+	if n.owed.discardLog {
+		return true
+	}
 	last := min(m.PrevLogIndex+Index(len(m.Entries)), n.snapshot.Index)
-	return n.owed.discardLog ||
-		last > m.PrevLogIndex && !n.log.agrees(last, m.Entries[last-m.PrevLogIndex-1].Term)
+	return last > m.PrevLogIndex && !n.log.agrees(last, m.Entries[last-m.PrevLogIndex-1].Term)
 }

@@ -11,6 +11,7 @@ func (m *Message) AppendState(b []byte) []byte {
 			flags |= 1 << i
 		}
 	}
+
 	b = appendNumbers(b, uint64(m.Type), uint64(m.From), uint64(m.To), uint64(m.Term), flags,
 		uint64(m.LastLogIndex), uint64(m.LastLogTerm),
 		uint64(m.PrevLogIndex), uint64(m.PrevLogTerm), uint64(len(m.Entries)))
