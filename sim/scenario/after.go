@@ -38,7 +38,9 @@ func otherNames(n *toml.Node) (names []string) {
 
 // readNames indexes the faults by name. If several have the same name, the first wins.
 func (in *parseState) readNames(root *toml.Node) {
-	in.named, in.circular, in.unknownAfter = map[string]*toml.Node{}, map[*toml.Node]bool{}, 0
+	in.named = map[string]*toml.Node{}
+	in.circular = map[*toml.Node]bool{}
+	in.unknownAfter = 0
 	if faults := root.Child("fault"); faults != nil {
 		for _, f := range slices.Backward(faults.Children) {
 			in.named[f.StringAt("as")] = f

@@ -31,7 +31,8 @@ func repeatFaults(r *toml.Reader, root *toml.Node) {
 	for _, f := range elementsOf(root.Child("fault")) {
 		every, _ := parseDuration(f.StringAt("every"), 0)
 		at, atErr := parseDuration(f.StringAt("at"), 0)
-		switch n := f.Child("every"); {
+		n := f.Child("every")
+		switch {
 		case every <= 0: // it is absent, or readDocument reports it
 		case root.Child("duration") == nil:
 			r.Reject(n, "the fault repeats until the duration ends; set duration")

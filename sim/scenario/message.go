@@ -142,6 +142,7 @@ func checkLostCopies(r *toml.Reader, root *toml.Node, s *Scenario) {
 	if c.Client.UsesSessions() || s.generate {
 		return
 	}
+
 	const why = "the network duplicates the messages of a client only in a session"
 	report := func(table string, i int) {
 		if n := root.Child(table).Children[i].Child("do"); isChosen(r, n) {
@@ -150,6 +151,7 @@ func checkLostCopies(r *toml.Reader, root *toml.Node, s *Scenario) {
 				n.Value, why, table)
 		}
 	}
+
 	for i, e := range c.Network.Exceptions {
 		if e.Do == network.Copy && e.From.Client+e.To.Client != 0 {
 			report("message", i)
@@ -160,9 +162,10 @@ func checkLostCopies(r *toml.Reader, root *toml.Node, s *Scenario) {
 			report("fault", i)
 		}
 	}
+
 	duplicates := c.Network.Duplicate != 0 || c.Ranges.Duplicate.Max != 0
-	if n := nodeAt(root, "network.duplicate"); duplicates && c.Client.NoSessions &&
-		isChosen(r, n) {
+	n := nodeAt(root, "network.duplicate")
+	if duplicates && c.Client.NoSessions && isChosen(r, n) {
 		r.Warnf(n.At, "network.duplicate affects only the messages between servers (%s)", why)
 	}
 }

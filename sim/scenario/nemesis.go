@@ -60,6 +60,7 @@ func nemesisField() toml.Field[Scenario] {
 		Name: "nemesis", Form: toml.FormOf(nemesisFields),
 		About: fmt.Sprintf("random fault injection, up to %d faults per run", fault.DrawnMax),
 	}}
+
 	f.Read = func(r *toml.Reader, n *toml.Node, into *Scenario) {
 		if n == nil {
 			return
@@ -68,6 +69,7 @@ func nemesisField() toml.Field[Scenario] {
 			r.Refuse(n, "a table, [nemesis]")
 			return
 		}
+
 		plan := &fault.Plan{Kinds: defaultWeights()}
 		before := len(r.Errors)
 		toml.ReadTable(r, nemesisFields, n, plan)
@@ -77,6 +79,7 @@ func nemesisField() toml.Field[Scenario] {
 		into.restrictKinds(plan)
 		into.Cluster.Nemesis = plan
 	}
+
 	f.Write = func(w *toml.Writer, n *toml.Node, from *Scenario) {
 		if plan := from.Cluster.Nemesis; plan != nil {
 			w.Header("[nemesis]")

@@ -97,6 +97,7 @@ func (e *Expect) dropRaftSpecific(n *toml.Node) {
 		}
 		return at != nil && at.At.InFile()
 	}
+
 	e.AtLeast = slices.DeleteFunc(e.AtLeast, func(m MarkTimes) bool {
 		own := isOwn("at_least", m.Mark.String())
 		if own && !slices.Contains(e.Sometimes, m.Mark) {
@@ -107,6 +108,7 @@ func (e *Expect) dropRaftSpecific(n *toml.Node) {
 	e.AtMost = slices.DeleteFunc(e.AtMost, func(m MarkTimes) bool {
 		return isOwn("at_most", m.Mark.String())
 	})
+
 	if isOwn("max_stale") {
 		e.MaxStale = 0
 		n.Child("max_stale").Remark = "applies only to protocol raft"

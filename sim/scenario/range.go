@@ -24,11 +24,13 @@ func ranged[V ~int | ~int64 | ~uint32](
 		return v.Max >= v.Min ||
 			r.Refuse(n.Child("max"), "at least min (%s)", k.Write(V(v.Min)))
 	})
+
 	f := toml.Key(name, preset, about+rangeAbout, k, place)
 	f.Form.Range = true
 	f.Form.Schema = toml.AnyOf(toml.SchemaOf(k.Form), toml.SchemaOf(ends.Form))
 	number := f.Read
 	write := f.Write
+
 	f.Read = func(r *toml.Reader, n *toml.Node, into *Scenario) {
 		if n == nil || n.Shape != toml.Table {
 			number(r, n, into)
@@ -37,9 +39,11 @@ func ranged[V ~int | ~int64 | ~uint32](
 		if v, ok := ends.Read(r, n); ok && v.Min == v.Max {
 			*place(into) = V(v.Min)
 		} else if ok {
-			*place(into), *within(into) = 0, v
+			*place(into) = 0
+			*within(into) = v
 		}
 	}
+
 	f.Write = func(w *toml.Writer, n *toml.Node, from *Scenario) {
 		if v := *within(from); v != (world.Range{}) {
 			w.LineAbout(name, ends.Write(v), n, rangeDraws)
@@ -104,11 +108,13 @@ func oneOf[V comparable](
 		texts = append(texts, toml.Quote(word))
 		values = append(values, word)
 	}
+
 	k := toml.ValueKind[V]{}
 	k.Want = text.JoinOr(texts)
 	k.Example = texts[0]
 	k.Schema = toml.JSONSchema{"enum": values}
 	f := toml.Key(name, preset, about+`. With "random", each run picks a value`, k, place)
+
 	f.Read = func(r *toml.Reader, n *toml.Node, into *Scenario) {
 		i := slices.Index(values, n.Value)
 		switch {
@@ -123,6 +129,7 @@ func oneOf[V comparable](
 			*place(into) = options[i].value
 		}
 	}
+
 	f.Write = func(w *toml.Writer, n *toml.Node, from *Scenario) {
 		index := slices.IndexFunc(options, func(o option[V]) bool {
 			return o.value == *place(from)

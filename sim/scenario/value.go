@@ -153,6 +153,7 @@ func durationKind(low vtime.Duration, least string) toml.ValueKind[vtime.Duratio
 	if low > vtime.Nanosecond {
 		k.Want += " (" + least + ")"
 	}
+
 	k.Read = func(r *toml.Reader, n *toml.Node) (vtime.Duration, bool) {
 		s, ok := n.Value.(string)
 		if !ok {
@@ -209,7 +210,8 @@ func parseDuration(text string, low vtime.Duration) (vtime.Duration, *vtime.Dura
 		durErr.Suggestion = ""
 	}
 	if joined := strings.ReplaceAll(text, " ", ""); joined != text && fits(joined) {
-		durErr.Problem, durErr.Want = "contains a space", strconv.Quote(joined)
+		durErr.Problem = "contains a space"
+		durErr.Want = strconv.Quote(joined)
 	}
 	if low > 0 && underflows(text) {
 		durErr.Want = "at least " + low.String()

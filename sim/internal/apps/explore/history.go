@@ -26,6 +26,7 @@ func (s *search) history(last *searchNode) (events []event, violation *Violation
 		r = &s.shards[r.Shard].states[r.From]
 	}
 	slices.Reverse(path)
+
 	perm := 0 // the renaming that restores the servers' original IDs
 	for i, r := range path[1:] {
 		in := s.renameInput(s.input(&path[i].State, r.Move), perm)
@@ -46,12 +47,14 @@ func (s *search) history(last *searchNode) (events []event, violation *Violation
 		}
 		events = append(events, e)
 		violation = t.violation
+
 		next := s.renamings[0]
 		for at, to := range s.renamings[r.Names] {
 			next[to] = s.renamings[perm][at]
 		}
 		perm = slices.Index(s.renamings, next)
 	}
+
 	if violation == nil {
 		c := s.renameCluster(&last.State.Cluster, perm)
 		violation = s.rule(&c)
@@ -104,6 +107,7 @@ func (e *event) effects() (all []string) {
 	}
 	before := e.before
 	after := e.after
+
 	switch {
 	case after.Role != before.Role:
 		add("becomes %v in term %d", after.Role, after.CurrentTerm)
@@ -116,6 +120,7 @@ func (e *event) effects() (all []string) {
 	if after.Leader != before.Leader && after.Leader != raft.None && after.Leader != after.ID() {
 		add("follows %v", after.Leader)
 	}
+
 	if !after.extends(&before.protocolView) || !before.extends(&after.protocolView) {
 		add("now has %s", after.logText())
 	}
@@ -127,6 +132,7 @@ func (e *event) effects() (all []string) {
 	if after.Commit.Index > before.Commit.Index {
 		add("commits through entry %d", after.Commit.Index)
 	}
+
 	for i, m := range e.sent {
 		if i == 0 || m.Type != e.sent[i-1].Type {
 			add("sends %v to %v", m.Type, m.To)
@@ -134,6 +140,7 @@ func (e *event) effects() (all []string) {
 			all[len(all)-1] += " " + m.To.String()
 		}
 	}
+
 	if len(all) == 0 {
 		add("no visible change")
 	}

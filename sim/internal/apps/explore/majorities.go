@@ -26,6 +26,7 @@ func (s *stepTable) majorityRule(c *cluster) *Violation {
 			return v
 		}
 	}
+
 	for i, entry := range s.committed[c.Committed].entries {
 		index := raft.Index(i + 1)
 		if i < s.bootstrapped {

@@ -54,7 +54,8 @@ func (s *search) save(w io.Writer, program string) error {
 	head := savedHeader{
 		Program: program, Scope: *s.scope, Assumptions: s.assumptions, Depth: s.depth,
 	}
-	head.From, head.Moment = []byte(s.scope.From), s.scope.start.state()
+	head.From = []byte(s.scope.From)
+	head.Moment = s.scope.start.state()
 	for i := range s.taken {
 		head.Inputs = append(head.Inputs, s.taken[i].input)
 	}
@@ -75,6 +76,7 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 	if string(format) != savedFormat() {
 		return nil, errOtherModel
 	}
+
 	in := bufio.NewReader(r)
 	line, err := in.ReadBytes('\n')
 	if len(line) > 0 && line[0] != '{' {
@@ -87,6 +89,7 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the file is corrupt: %w", err)
 	}
+
 	head.Scope.From = string(head.From)
 	head.Scope.start = scope.start
 	if head.Scope != *scope {
@@ -98,6 +101,7 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 	if !bytes.Equal(head.Moment, scope.start.state()) {
 		return nil, fmt.Errorf("the state at %s has changed since the search was saved", scope.From)
 	}
+
 	s := newSearch(scope, head.Assumptions)
 	for _, input := range head.Inputs {
 		s.compute(input)

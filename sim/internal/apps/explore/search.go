@@ -137,6 +137,7 @@ func (s *search) advance(together func(int, func(int))) bool {
 	if s.violation != nil {
 		return false
 	}
+
 	isLeft := func(h shard) bool { return h.expanded < h.level }
 	if !slices.ContainsFunc(s.shards[:], isLeft) {
 		for i := range s.shards {
@@ -147,11 +148,13 @@ func (s *search) advance(together func(int, func(int))) bool {
 		}
 		s.depth++
 	}
+
 	together(shards, func(i int) { s.shards[i].expand() })
 	for i := range s.shards {
 		s.shards[i].expandDeferred()
 	}
 	together(shards, s.collect)
+
 	for i := range s.shards {
 		if violations := s.shards[i].violations; len(violations) > 0 {
 			s.violation = &violations[0]

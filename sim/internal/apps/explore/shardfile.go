@@ -16,6 +16,7 @@ func (h *shard) write(out *bufio.Writer) {
 			out.Write(binary.AppendUvarint(out.AvailableBuffer(), v))
 		}
 	}
+
 	put(uint64(h.expanded), uint64(h.level), uint64(len(h.states)))
 	for i := range h.states {
 		n := &h.states[i]
@@ -26,6 +27,7 @@ func (h *shard) write(out *bufio.Writer) {
 		}
 		put(uint64(n.Shard), uint64(n.Move.Act), uint64(n.Move.At), uint64(n.Move.To),
 			uint64(n.From), uint64(n.Names), covered, n.Bits, uint64(c.Committed))
+
 		for _, count := range c.Happened {
 			put(uint64(count))
 		}
@@ -45,7 +47,8 @@ func (h *shard) read(r *bufio.Reader) error {
 	h.states = nil
 	h.uncovered = 0
 	h.maximal = map[cluster][]uint32{}
-	h.expanded, h.level = int(in.next()), int(in.next())
+	h.expanded = int(in.next())
+	h.level = int(in.next())
 	for count := in.next(); count > 0 && in.err == nil; count-- {
 		h.states = append(h.states, in.node())
 	}
@@ -79,14 +82,19 @@ func (in *varintReader) node() (n searchNode) {
 	c := &n.State.Cluster
 	n.Shard = uint8(in.next())
 	n.Move = move{Act: action(in.next()), At: uint8(in.next()), To: uint8(in.next())}
-	n.From, n.Names, n.Covered = uint32(in.next()), uint8(in.next()), in.next() != 0
-	n.Bits, c.Committed = in.next(), uint32(in.next())
+	n.From = uint32(in.next())
+	n.Names = uint8(in.next())
+	n.Covered = in.next() != 0
+	n.Bits = in.next()
+	c.Committed = uint32(in.next())
+
 	for i := range c.Happened {
 		c.Happened[i] = uint8(in.next())
 	}
 	for i := range c.Servers {
 		c.Servers[i] = uint32(in.next())
 	}
+
 	count := in.next()
 	if count > messagesMax {
 		in.err = errors.New("a state has too many messages")

@@ -117,11 +117,13 @@ func (e *explorer) after(from *state, m move, s *step) state {
 	} else if e.limits[m.Act] < unlimited {
 		c.Happened[m.Act.counter()]++
 	}
+
 	c.Servers[target] = s.to
-	if applied := e.servers[s.to].applied; s.applies &&
-		len(e.committed[applied].entries) > len(e.committed[c.Committed].entries) {
+	applied := e.servers[s.to].applied
+	if s.applies && len(e.committed[applied].entries) > len(e.committed[c.Committed].entries) {
 		c.Committed = applied
 	}
+
 	if s.mayKillMessages {
 		messages = slices.DeleteFunc(messages, func(m uint32) bool {
 			return int(e.receivers[m]) == target && e.step(e.arrival(&c, m)).isDead

@@ -23,6 +23,7 @@ func (g *Generator) Restore(path string) (*scenario.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := saved.Scenario
 	switch {
 	case s.Seed == nil || s.Name != g.template.Name:
@@ -45,6 +46,7 @@ func (g *Generator) Restore(path string) (*scenario.Scenario, error) {
 	if i := slices.IndexFunc(s.Cluster.Faults, g.excludes); i >= 0 {
 		return nil, fmt.Errorf("the settings exclude its fault %q", s.Cluster.Faults[i].Do)
 	}
+
 	s.Expect = g.template.Expect
 	if !g.template.Says("expect", "min_answered_ratio") {
 		s.Expect.MinAnsweredRatio = 0
@@ -126,6 +128,7 @@ func (g *Generator) excludes(f fault.Fault) bool {
 	if f.Do == record.ForceCluster || c.Nemesis == nil {
 		return f.Do == record.ForceCluster && g.Linearizable
 	}
+
 	p := c.Nemesis
 	sets := func(key string) bool { return g.template.Says("nemesis", key) }
 	hasPatterns := slices.Max(p.Kinds[fault.Bridge:]) > 0 // these combine many verbs

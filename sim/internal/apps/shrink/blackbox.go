@@ -48,11 +48,13 @@ func (h *shrinker) isFair(s *scenario.Scenario) bool {
 	if h.first.Scenario == nil || !s.Cluster.Server.IsBlackBox() {
 		return true
 	}
+
 	old := &h.first.Scenario.Cluster
 	c := &s.Cluster
 	if c.Servers != old.Servers && !keepsSize(s) {
 		return false
 	}
+
 	same := slices.Equal(c.Server.Settings, old.Server.Settings) &&
 		slices.Equal(c.Server.Env, old.Server.Env) && c.Settle == old.Settle &&
 		c.Server.Heartbeat == old.Server.Heartbeat &&
@@ -61,6 +63,7 @@ func (h *shrinker) isFair(s *scenario.Scenario) bool {
 	if !same || h.first.Violation.Check != check.Liveness {
 		return same
 	}
+
 	// All liveness violations look alike, so exclude the changes that could cause a new one: a
 	// cluster that the implementation may not support, and delays that exceed its own timeouts.
 	const leastServers = 3

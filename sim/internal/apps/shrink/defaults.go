@@ -14,6 +14,7 @@ func (h *shrinker) pinDefaults() {
 	if h.best.Scenario.Cluster.Server.IsBlackBox() {
 		h.best.Pinned = slices.Clone(blackBoxTimeouts)
 	}
+
 	// Pinning follows even a search that has reached its limit, so it has a limit of its own.
 	limit := max(h.options.Events, DefaultEvents/EventCost(h.best.Scenario, h.best.Seed)) / 2
 	var spent uint64
@@ -30,6 +31,7 @@ func (h *shrinker) pinDefaults() {
 				h.stopped = true
 				return
 			}
+
 			s := h.with(d, value)
 			if s == nil {
 				continue

@@ -51,6 +51,7 @@ func (h *shrinker) observe() *history {
 	c := &h.best.Scenario.Cluster
 	v := &h.best.Violation
 	run := &history{end: min(v.At, vtime.Time(c.Duration)), unit: timeUnit(c)}
+
 	all := make([]injection, len(c.Faults))
 	leader := raft.None
 	var steps stepLog
@@ -77,10 +78,12 @@ func (h *shrinker) observe() *history {
 		}
 	})
 	h.spent += v.Event
+
 	run.faults = world.Filter(all, func(f *injection) bool {
 		f.weight = run.weightOf(&f.actual)
 		if isStall(f) {
-			f.context, f.inputs = steps.contextOf(f), steps.inputsBefore(f)
+			f.context = steps.contextOf(f)
+			f.inputs = steps.inputsBefore(f)
 		}
 		return f.listed.Do != 0
 	})

@@ -40,10 +40,12 @@ func shrinkGenerated(s *scenario.Scenario, seed uint64, o Options) (best Case, f
 		defer func() { all.spend(h.spent) }()
 		return h.shrink(s, seed)
 	}
+
 	best, fails = shrink(s, seed, originalEvents)
 	if !fails {
 		return best, false
 	}
+
 	var found, finding uint64
 	for other := seed + 1; !best.isShort() && !all.stopped && found < otherRuns &&
 		finding < findingEvents*scale; other++ {
@@ -58,11 +60,14 @@ func shrinkGenerated(s *scenario.Scenario, seed uint64, o Options) (best Case, f
 		if all.stopped || run.Violation == nil || !run.IsLike(&best.Violation) {
 			continue
 		}
+
 		found++
 		if c, ok := shrink(generated, other, otherEvents); ok && c.isBetterThan(&best) {
-			best, best.OtherSeed = c, new(other)
+			best = c
+			best.OtherSeed = new(other)
 		}
 	}
+
 	best.Stopped = all.stopped || best.Stopped && !best.isShort()
 	return best, true
 }

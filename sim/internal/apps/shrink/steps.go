@@ -50,6 +50,7 @@ func (l *stepLog) observe(r *record.Record) {
 		record.Retransmitted, record.Invoked, record.Retried, record.Missed, record.Returned:
 		return // these records name a server, but do not come from its step
 	}
+
 	id := coverage.ServerOf(r)
 	s := &l.servers[id]
 	if id != raft.None && s.event != r.Event {
@@ -63,6 +64,7 @@ func (l *stepLog) observe(r *record.Record) {
 		l.steps = append(l.steps, step{id, r.Event, r.At, l.isAhead(id), context})
 		s.event = r.Event
 	}
+
 	switch r.Kind {
 	case record.Started, record.Restarted, record.BecameFollower:
 		s.role = raft.Follower

@@ -36,11 +36,13 @@ func (h *shrinker) shrinkThreaded() {
 		h.best.Pinned = slices.Clone(blackBoxTimeouts)
 		return
 	}
+
 	h.endAtViolation()
 	if h.whole {
 		h.dropLateFaults()
 	}
 	h.removeEachFault()
+
 	v := variants{current: h.observe()}
 	v.original = v.current
 	var tidied *scenario.Scenario
@@ -50,7 +52,8 @@ func (h *shrinker) shrinkThreaded() {
 		few := len(h.best.Scenario.Cluster.Faults) <= tidyFaults
 		if h.best.Scenario != tidied && (few || idle >= tidyRounds) {
 			h.tidy()
-			tidied, v.current = h.best.Scenario, h.observe()
+			tidied = h.best.Scenario
+			v.current = h.observe()
 			if h.isAtGoal() {
 				return
 			}
@@ -61,6 +64,7 @@ func (h *shrinker) shrinkThreaded() {
 			break
 		}
 	}
+
 	h.pinDefaults()
 }
 

@@ -27,7 +27,9 @@ func (h *shrinker) shrinkWhole() {
 		s.Cluster.Settle = original.Scenario.Cluster.Settle
 		result := h.lab.Convict(s, h.best.Seed, s.Cluster.MaxEvents)
 		if v := result.Violation; v != nil && v.IsLike(&original.Violation) {
-			h.best.Scenario, h.best.Events, h.best.Violation = s, result.Events, *v
+			h.best.Scenario = s
+			h.best.Events = result.Events
+			h.best.Violation = *v
 			return
 		}
 	}
@@ -73,7 +75,8 @@ func (h *shrinker) dropLateFaults() {
 	}
 	slices.Sort(starts)
 	starts = slices.Compact(starts)
-	passes, fails := 0, len(starts) // the numbers of starts with which the case does so
+
+	passes, fails := 0, len(starts) // the numbers of starts with which the case passes and fails
 	for fails-passes > 1 && !h.stopped {
 		count := (passes + fails) / 2
 		s := h.best.Scenario.Copy()
@@ -88,7 +91,9 @@ func (h *shrinker) dropLateFaults() {
 			passes = count
 		}
 	}
-	if s := h.best.Scenario.Copy(); fails > 0 {
+
+	if fails > 0 {
+		s := h.best.Scenario.Copy()
 		end := roundUp(starts[fails-1].Sub(0)+2*run.unit, durationStep)
 		if end < s.Cluster.Duration {
 			s.Cluster.Duration = end

@@ -119,6 +119,7 @@ func (hs *Benchmark) searchBug(ctx context.Context, b *Bug, p *Results) error {
 		return err
 	}
 	defer workDir.Remove()
+
 	var program Program
 	for _, strategy := range hs.strategies(b) {
 		left := hs.left.Add(-1) + 1
@@ -132,8 +133,10 @@ func (hs *Benchmark) searchBug(ctx context.Context, b *Bug, p *Results) error {
 		if h.remaining(&f.Progress) == 0 || ctx.Err() != nil {
 			continue
 		}
+
 		if program.dir == "" {
-			if program, err = hs.combined.build(ctx, hs.Root, b, workDir.Path); err == nil {
+			program, err = hs.combined.build(ctx, hs.Root, b, workDir.Path)
+			if err == nil {
 				err = program.measureStart(ctx)
 			}
 			if ctx.Err() != nil {
@@ -143,6 +146,7 @@ func (hs *Benchmark) searchBug(ctx context.Context, b *Bug, p *Results) error {
 				return err
 			}
 		}
+
 		share, cancel := context.WithTimeout(ctx, hs.share(ctx, left))
 		err = program.Search(share, &h, &f.Progress)
 		cancel()
@@ -195,7 +199,9 @@ func (hs *Benchmark) searchFor(b *Bug, strategy string) (h Search, err error) {
 	case Others:
 		*rotation, err = b.otherScenarios(hs.Root)
 	case Stress:
-		*rotation, h.Detections, h.Time = []string{Stress}, 1, blindTimeMax
+		*rotation = []string{Stress}
+		h.Detections = 1
+		h.Time = blindTimeMax
 	case Storms:
 		*rotation = scenarios.Storms()
 	case All:

@@ -28,7 +28,8 @@ func read(file string) (b Bug, err error) {
 		r.RejectUnknownKeys(root, []toml.Member{{Name: "bug"}})
 		b.decode(&r, root.Child("bug"))
 	}
-	if err = r.Err(); err == nil && (len(b.Judges) == 0 || len(b.Changes) == 0) {
+	err = r.Err()
+	if err == nil && (len(b.Judges) == 0 || len(b.Changes) == 0) {
 		err = errIncomplete
 	}
 	return b, err

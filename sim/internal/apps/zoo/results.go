@@ -176,7 +176,8 @@ func (t *Progress) estimate(w Criterion) Estimate {
 	low, high := stats.Wilson(t.Detected[w], t.Runs, deviations)
 	o := Estimate{Low: median(high)}
 	if t.Detected[w] > 0 {
-		o.Median, o.High = median(float64(t.Detected[w])/float64(t.Runs)), median(low)
+		o.Median = median(float64(t.Detected[w]) / float64(t.Runs))
+		o.High = median(low)
 	}
 	return o
 }

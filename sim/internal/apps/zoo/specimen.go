@@ -67,6 +67,7 @@ func (b *Bug) specimen(ctx context.Context, root string) (s Specimen, err error)
 		return s, fmt.Errorf("%s: nothing to shrink, because no check detects this bug; it only "+
 			"fails an expectation of %s", b.file(), b.Scenario)
 	}
+
 	workDir, err := atomicfile.NewDir(os.TempDir())
 	if err != nil {
 		return s, err
@@ -76,12 +77,14 @@ func (b *Bug) specimen(ctx context.Context, root string) (s Specimen, err error)
 	if err != nil {
 		return s, err
 	}
+
 	from := *b
 	from.Scenario = cmp.Or(b.ShrunkFrom, b.Scenario)
 	seed, err := from.Seek(ctx, p, 1, SeekMax)
 	if err != nil {
 		return s, err
 	}
+
 	shrink := p.command(ctx, "shrink", "-known", "-events", specimenEvents,
 		"-seed", strconv.FormatUint(seed, 10), from.Scenario)
 	shrink.Dir = filepath.Join(p.root, Dir) // the scenario's path is relative to this directory

@@ -76,6 +76,7 @@ func (v *Value) String() string {
 	case Word:
 		return v.Text
 	}
+
 	var items []string
 	for i := range v.Items {
 		items = append(items, v.Items[i].String())

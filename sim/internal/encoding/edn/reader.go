@@ -104,6 +104,7 @@ func (r *reader) next(depth int) (v Value, err error) {
 	if depth > depthMax {
 		return v, r.errorf(TooDeep, "brackets are nested more than %d levels deep", depthMax)
 	}
+
 	r.skipBlanks()
 	line := r.line
 	switch {
@@ -127,6 +128,7 @@ func (r *reader) next(depth int) (v Value, err error) {
 	default:
 		v = r.word()
 	}
+
 	if err == nil && v.Kind != 0 && v.Line == 0 {
 		v.Line = line
 	}
@@ -162,6 +164,7 @@ func (r *reader) items(kind ValueKind, open, end string, depth int) (Value, erro
 		}
 		v.Items = append(v.Items, item)
 	}
+
 	if !strings.HasPrefix(r.text, end) {
 		return v, r.errorf(Unterminated, "missing %s", end)
 	}
@@ -275,6 +278,7 @@ func (r *reader) readString() (Value, error) {
 			}
 			return v, nil
 		}
+
 		b.WriteString(part)
 		if c, size := r.parseUnicodeEscape(r.text); size > 0 {
 			r.skip(size)

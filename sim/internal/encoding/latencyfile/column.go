@@ -55,6 +55,7 @@ func (h *tableHead) column(hint Column) (int, *Problem) {
 	case h.width <= 1:
 		return 0, nil
 	}
+
 	named := slices.DeleteFunc(slices.Clone(all), func(i int) bool {
 		return !containsWord(h.name(i), latencyWords) || containsWord(h.name(i), otherWords)
 	})
@@ -64,18 +65,21 @@ func (h *tableHead) column(hint Column) (int, *Problem) {
 	if len(named) == 0 {
 		named = all
 	}
+
 	candidates := slices.DeleteFunc(slices.Clone(named), func(i int) bool {
 		return !h.canHoldDurations(i)
 	})
 	if len(candidates) == 1 {
 		return candidates[0], nil
 	}
+
 	withUnit := slices.DeleteFunc(slices.Clone(candidates), func(i int) bool {
 		return !h.hasUnit(i)
 	})
 	if len(withUnit) == 1 {
 		return withUnit[0], nil
 	}
+
 	if len(candidates) == 0 {
 		candidates = named
 	}

@@ -73,6 +73,7 @@ func (c *cells) parseDuration(text string, decimal decimalMarks) (vtime.Duration
 	if mark == 0 && leadingDigits(whole) == len(whole) {
 		return 0, fmt.Sprintf("is ambiguous; write %s.%s or %[1]s%[2]s", whole, last[:3])
 	}
+
 	n, rest, isNumber := parseNumber(text, mark)
 	unit := c.unit
 	if rest != "" {
@@ -84,6 +85,7 @@ func (c *cells) parseDuration(text string, decimal decimalMarks) (vtime.Duration
 	case isNumber && rest == "":
 		return 0, noUnit
 	}
+
 	d, err := vtime.ParseDuration(text) // compound forms such as 1m30s
 	if parseErr, ok := err.(*vtime.DurationError); ok && parseErr.Suggestion != "" {
 		return 0, parseErr.Reason()

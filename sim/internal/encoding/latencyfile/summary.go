@@ -31,7 +31,8 @@ func (h *tableHead) checkSummary(durations int) *Problem {
 		first, step, uneven := h.spacing(column)
 		isEven := 10*uneven <= len(h.rows) // allow for a few rows such as 99.9
 		isSummary := false
-		switch name := h.name(column); {
+		name := h.name(column)
+		switch {
 		case containsWord(name, bucketWords):
 			isSummary = column == durations || h.hasDigits(column) &&
 				(h.width > 2 || !h.numbersRows(column))

@@ -22,6 +22,7 @@ func (h *Hang) Entries() (out text.Entries) {
 		all = append(all, *g)
 	}
 	groups := groupsOf(all)
+
 	for _, g := range slices.Backward(h.Cause().involved) {
 		hasIt := func(in group) bool { return in[0].key() == g.key() }
 		if i := slices.IndexFunc(groups, hasIt); i > 0 {
@@ -29,6 +30,7 @@ func (h *Hang) Entries() (out text.Entries) {
 			groups = slices.Insert(slices.Delete(groups, i, i+1), 0, first)
 		}
 	}
+
 	label := "goroutines"
 	for _, g := range groups[:min(len(groups), groupsMax)] {
 		out.Add(label, g.heading())

@@ -86,7 +86,9 @@ func lastWords(output, ending string) (text, place string) {
 // goFunctions returns the calls of a traceback that are not in the standard library.
 func goFunctions(traceback string) (functions []string) {
 	for _, m := range goFrame.FindAllStringSubmatch(traceback, -1) {
-		if function, file := m[1], m[2]; !IsStandard(function, file) {
+		function := m[1]
+		file := m[2]
+		if !IsStandard(function, file) {
 			functions = append(functions, function)
 		}
 	}

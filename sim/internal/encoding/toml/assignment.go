@@ -92,6 +92,7 @@ func (r *Reader) assign(root *Node, a Assignment, order int) {
 			`protect it from the shell with single quotes, as in 'workload.keys=["a", "b"]'`)
 		return
 	}
+
 	of := root
 	fields := r.Top
 	last := len(path) - 1
@@ -107,6 +108,7 @@ func (r *Reader) assign(root *Node, a Assignment, order int) {
 			return
 		}
 	}
+
 	form := &Form{Members: fields} // if the path ends in an array index
 	if m := MemberNamed(fields, path[last].Key); m != nil {
 		form = &m.Form
@@ -199,7 +201,10 @@ func Literal(value string) string {
 
 // setPosition sets the position of n and all its descendants.
 func (n *Node) setPosition(at Position) {
-	n.walk(func(c *Node) { c.At, c.ValueAt = at, at })
+	n.walk(func(c *Node) {
+		c.At = at
+		c.ValueAt = at
+	})
 }
 
 // MemberNamed returns the member with the given name, or nil.
@@ -223,6 +228,7 @@ func (n *Node) descend(at Position, s, next pathStep, members []Member) (*Node, 
 			return nil, nil
 		}
 	}
+
 	known := MemberNamed(members, s.Key)
 	if known != nil {
 		members = known.Form.Members
@@ -232,6 +238,7 @@ func (n *Node) descend(at Position, s, next pathStep, members []Member) (*Node, 
 		c.setPosition(at)
 		n.put(at, s, c)
 	}
+
 	if next.Key == "" {
 		if c == nil || c.element(next.index) == nil {
 			return nil, nil
@@ -248,7 +255,9 @@ func (n *Node) descend(at Position, s, next pathStep, members []Member) (*Node, 
 
 // put stores c as the child of n at step s. It reports false if s is an index that does not exist.
 func (n *Node) put(at Position, s pathStep, c *Node) bool {
-	c.Parent, c.Key, c.startsLine = n, s.Key, n.Parent == nil || n.Parent.Parent == nil
+	c.Parent = n
+	c.Key = s.Key
+	c.startsLine = n.Parent == nil || n.Parent.Parent == nil
 	if s.Key == "" {
 		if n.element(s.index) == nil {
 			return false
@@ -257,6 +266,7 @@ func (n *Node) put(at Position, s pathStep, c *Node) bool {
 		n.Children[s.index] = c
 		return true
 	}
+
 	if n.Shape != Table {
 		n.Shape = Table
 		n.Children = nil
@@ -265,6 +275,7 @@ func (n *Node) put(at Position, s pathStep, c *Node) bool {
 		n.At = at
 		n.ValueAt = at
 	}
+
 	if old := n.Child(s.Key); old != nil {
 		c.index = old.index
 		n.Children[c.index] = c

@@ -122,7 +122,8 @@ func quoteData(data string) string {
 	}
 	size := ""
 	if len(data)-end > repeatsMax {
-		data, size = data[:end], ", size = "+strconv.Itoa(len(data))
+		size = ", size = " + strconv.Itoa(len(data))
+		data = data[:end]
 	} else if utf8.ValidString(data) {
 		return Quote(data)
 	}

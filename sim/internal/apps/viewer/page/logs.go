@@ -36,6 +36,7 @@ func (l *Logs) Write(w io.Writer) error {
 	var o outline
 	l.Play(o.observe)
 	opens := cmp.Or(l.Event, o.firstLeaderLoss, o.firstFault)
+
 	var records, timeline gzipBuffer
 	shown := view.OfLogs(l.Header, opens, o.events, o.records, records.begin(), timeline.begin())
 	leaders := chart.Chart{Origin: l.Header.Origin}
@@ -46,6 +47,7 @@ func (l *Logs) Write(w io.Writer) error {
 	if err := shown.Close(); err != nil {
 		return err
 	}
+
 	around, err := shown.Metadata()
 	if err != nil {
 		return err
@@ -55,6 +57,7 @@ func (l *Logs) Write(w io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	return Write(w, logsParts, map[string]any{
 		"Title": l.Header.Scenario, "Answer": l.Answer, "Violations": l.Violations,
 		"Opens": opens, "Leaders": template.HTML(leaders.Leaders().SVG),
