@@ -20,5 +20,6 @@ func SplitOpaque(m *raft.Message) (name, payload string) {
 
 func (r *Record) setOpaque(m *raft.Message) {
 	name, payload := SplitOpaque(m)
-	r.Key, r.Count = name, uint32(len(payload))
+	r.Key = name
+	r.Count = uint32(len(payload))
 }

@@ -20,6 +20,7 @@ func (c *commitChecker) onApplied(r *record.Record, s *serverView) {
 	s.applied = r.Index
 	s.state = r.State
 	s.appliedAt = r.At
+
 	c.exercised[Monotonic]++
 	if r.Index != before+1 || r.Index > s.commit {
 		c.failApplyOrder(r, s, before)
@@ -27,6 +28,7 @@ func (c *commitChecker) onApplied(r *record.Record, s *serverView) {
 	if log := s.log.find(r.Index); log == nil || !c.tree.endsWith(*log, r) {
 		c.checkAppliedEntry(r, s)
 	}
+
 	if first := c.applied.find(r.Index); first == nil || r.Index == c.applied.base {
 		c.noteApplied(r, s)
 	} else {
@@ -35,8 +37,9 @@ func (c *commitChecker) onApplied(r *record.Record, s *serverView) {
 			c.failApplied(r, s, first)
 		}
 	}
-	if committed := c.committed.find(r.Index); committed != nil && committed.answered &&
-		!c.tree.endsWith(committed.log, r) {
+
+	committed := c.committed.find(r.Index)
+	if committed != nil && committed.answered && !c.tree.endsWith(committed.log, r) {
 		c.client.failAcknowledged(s, "applies", r.Index)
 	}
 	if r.Outcome != 0 {

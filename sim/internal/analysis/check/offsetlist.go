@@ -20,7 +20,8 @@ func (t *offsetList[T]) last() raft.Index { return t.base + raft.Index(len(t.ite
 
 // find returns the item at index, or nil if index is out of range.
 func (t *offsetList[T]) find(index raft.Index) *T {
-	items, i := t.items, index-t.base // i wraps around if index is below the base
+	items := t.items
+	i := index - t.base // i wraps around if index is below the base
 	if i < raft.Index(len(items)) {
 		return &items[i]
 	}

@@ -29,11 +29,13 @@ func (c *promiseChecker) isOrdinaryAcknowledgment(r *record.Record, s *serverVie
 	if !leader.leads(r.Term) || leader.logUnknown || leader == s || r.Index == 0 {
 		return false
 	}
+
 	leaderLog := leader.log.find(r.Index)
 	ownLog := s.log.find(r.Index)
 	if leaderLog == nil || ownLog == nil || *leaderLog != *ownLog {
 		return false
 	}
+
 	n := &c.tree.nodes[*ownLog]
 	if n.term != r.EntryTerm || !n.disks.Has(s.id) || s.disk.durable.term < r.Term {
 		return false
@@ -42,6 +44,7 @@ func (c *promiseChecker) isOrdinaryAcknowledgment(r *record.Record, s *serverVie
 	if len(s.disk.pending) > 0 && !c.tree.hasPrefix(s.disk.durable.log, *ownLog) {
 		return false
 	}
+
 	c.exercised[AppendAgrees]++
 	c.exercised[Durability]++
 	return true

@@ -95,6 +95,7 @@ func (t *logTree) extend(parent prefix, e entry, holder raft.ServerID) (log, fir
 	if index > t.heads.last() {
 		t.heads.add(emptyLog)
 	}
+
 	link := t.heads.at(index)
 	for *link != emptyLog && t.nodes[*link].term > e.term {
 		link = &t.nodes[*link].next
@@ -103,12 +104,14 @@ func (t *logTree) extend(parent prefix, e entry, holder raft.ServerID) (log, fir
 	if first != emptyLog && t.nodes[first].term != e.term {
 		first = emptyLog
 	}
+
 	for *link != emptyLog && t.nodes[*link].term == e.term {
 		if n := &t.nodes[*link]; n.parent == parent && n.entry == e {
 			return *link, first
 		}
 		link = &t.nodes[*link].next
 	}
+
 	next := *link
 	log = prefix(len(t.nodes))
 	*link = log
@@ -298,7 +301,8 @@ func (t *logTree) link(log prefix) {
 	for *link != emptyLog && t.nodes[*link].term >= n.term {
 		link = &t.nodes[*link].next
 	}
-	n.next, *link = *link, log
+	n.next = *link
+	*link = log
 }
 
 // wasPruned reports whether the last call to prune removed log.

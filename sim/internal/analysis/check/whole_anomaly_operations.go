@@ -17,6 +17,7 @@ func (l *requestLog) classifyList(v *linearizability.KeyVerdict) (Anomaly, strin
 	if v.List.Error == 0 {
 		return Anomaly{}, ""
 	}
+
 	read := l.requestOf(v.Answer)
 	a := Anomaly{Kind: listKinds[v.List.Error], Read: read.id()}
 	a.Newer = l.requestOf(v.List.Evidence).id()
@@ -28,6 +29,7 @@ func (l *requestLog) classifyList(v *linearizability.KeyVerdict) (Anomaly, strin
 	default:
 		return a, fmt.Sprintf("%s: %s", a.Kind, v.Message)
 	}
+
 	for i := range l.history {
 		later := &l.history[i]
 		if later.Key != read.Key || !later.isRead() || later.Invoked < read.Invoked {
@@ -35,13 +37,16 @@ func (l *requestLog) classifyList(v *linearizability.KeyVerdict) (Anomaly, strin
 		}
 		tokens := l.tokens(later.Read)
 		if slices.Contains(tokens, v.List.Token) {
-			a.Kind, a.Later = StaleRead, later.id()
+			a.Kind = StaleRead
+			a.Later = later.id()
 			break
 		}
 		if later.isFenced {
-			a.Kind, a.Later = WriteLost, later.id()
+			a.Kind = WriteLost
+			a.Later = later.id()
 		}
 	}
+
 	isFinal := func(r *wholeRequest) bool { return r.isFenced && r.server != raft.None }
 	if a.Kind == StaleRead && isFinal(read) && isFinal(l.requestOf(v.List.Evidence)) {
 		a.Kind = Diverged
@@ -65,18 +70,21 @@ func classifyComparison(r *wholeRequest, s *survey) (Anomaly, string) {
 	read.Read = r.Expected
 	w := wrongRead{wholeRequest: &read, all: s.byKey[r.Key]}
 	w.findConflicts()
+
 	a := Anomaly{Kind: WrongComparison, Read: r.id(), Source: w.source.id()}
 	if r.Outcome != record.OK {
 		return a, ""
 	}
+
 	for _, other := range w.all {
-		if other != r && other.Action == r.Action && other.Expected == r.Expected &&
-			other.Outcome == record.OK {
+		isSameComparison := other.Action == r.Action && other.Expected == r.Expected
+		if other != r && isSameComparison && other.Outcome == record.OK {
 			a.Newer = other.id()
 			return a, fmt.Sprintf("%s: two cas of key %.*q succeeded that both expected %s", a.Kind,
 				maxValueLen, r.Key, formatState(read.state()))
 		}
 	}
+
 	if len(w.newer) == 0 {
 		return a, ""
 	}

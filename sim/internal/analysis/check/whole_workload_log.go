@@ -45,9 +45,11 @@ func (l *workloadLog) wrongReads(failures []linearizability.KeyVerdict) (all []V
 			})
 		}
 	}
+
 	for _, v := range withLaterReads(failures) {
 		add(&v)
 	}
+
 	for _, first := range failures {
 		for _, r := range survey.byKey[first.Key] {
 			if !r.isRead() || r.Returned <= first.Answer.Returned {

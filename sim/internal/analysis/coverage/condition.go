@@ -83,15 +83,18 @@ func ParseCondition(text string) (Condition, error) {
 		return Condition{}, conditionErrorf(badSyntax,
 			`unexpected %q; a condition looks like "persisted n3 #7"`, words[2])
 	}
+
 	c := Condition{Nth: 1}
 	var known bool
 	c.What, known = Named(words[0])
 	if !known {
 		err := conditionErrorf(unknownMark,
 			"unknown coverage point %q; run sim help marks for a list", words[0])
-		err.Word, err.Candidates = words[0], Names(All())
+		err.Word = words[0]
+		err.Candidates = Names(All())
 		return Condition{}, err
 	}
+
 	if len(words) == 2 {
 		if err := c.parseSubject(words[1]); err != nil {
 			return Condition{}, err

@@ -46,7 +46,8 @@ func (p *Patterns) Observe(records []record.Record) {
 		// The high bits of a multiplicative hash are the best mixed.
 		const a, b, c = 0x9e3779b97f4a7c15, 0xbf58476d1ce4e5b9, 0x94d049bb133111eb
 		hash := uint64(current)*a + recent.next
-		recent.next, recent.later = uint64(current)*b+recent.later, uint64(current)*c
+		recent.next = uint64(current)*b + recent.later
+		recent.later = uint64(current) * c
 		if hash&((Sampled-1)<<45) == 0 {
 			p.add(Pattern(hash >> 48))
 		}

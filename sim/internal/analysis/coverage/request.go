@@ -49,7 +49,10 @@ type pendingReads struct {
 }
 
 // drop marks all open reads for rejection. It is called when the leader steps down.
-func (s *pendingReads) drop() { s.open, s.dropped = 0, s.dropped+s.open }
+func (s *pendingReads) drop() {
+	s.dropped += s.open
+	s.open = 0
+}
 
 // onAnswered classifies a served read. A read served in the event that accepted it needed no
 // heartbeat round, so it is a lease read, unless the server is a majority by itself.

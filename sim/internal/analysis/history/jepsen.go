@@ -36,7 +36,8 @@ func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 		return err
 	}
 	h.dropKeylessSynonyms(calls)
-	if err = moveKeysToValues(calls); err == nil && h.isOfWorkload {
+	err = moveKeysToValues(calls)
+	if err == nil && h.isOfWorkload {
 		err = checkStrictly(calls)
 	}
 	if err != nil {
@@ -100,11 +101,13 @@ func (h *History) callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall,
 		if hidesOperations(&op) {
 			return nil, fmt.Errorf("line %d: missing } before the next operation", op.Line)
 		}
+
 		at, isOpen := open[process]
 		if isNemesis(&op, isOpen) {
 			h.ignored = append(h.ignored, ignoredCall{process, nameOf(&op)})
 			continue
 		}
+
 		outcome := outcomeOfType(event.Text)
 		switch {
 		case event.Text != "invoke" && outcome == 0:
@@ -202,7 +205,8 @@ func parseInvocation(op *edn.Value, seq uint64) (jepsenCall, error) {
 func (c *jepsenCall) finish(op *edn.Value, outcome record.Outcome, seq uint64) {
 	c.op.Outcome = outcome
 	c.succeeded = outcome == record.OK
-	c.returnName, c.returnKey = nameOf(op), keyField(op)
+	c.returnName = nameOf(op)
+	c.returnKey = keyField(op)
 	if v := op.Get("value"); v != nil {
 		c.returnValue = *v
 	}
@@ -313,22 +317,28 @@ func (s valueShape) read(c *jepsenCall, kind keyKind) error {
 		c.op.Key = key
 		return s.readLock(c)
 	}
+
 	returned := invoked
-	if c.op.Outcome == record.OK && !(isNil(&c.returnValue) && c.function != "read") {
+	hasValue := !isNil(&c.returnValue) || c.function == "read"
+	if c.op.Outcome == record.OK && hasValue {
 		var ok bool
 		var returnedKey string
-		if returnedKey, returned, ok = s.split(&c.returnValue); !ok || returnedKey != key {
+		returnedKey, returned, ok = s.split(&c.returnValue)
+		if !ok || returnedKey != key {
 			return fmt.Errorf(":value %.*s does not match the invocation on line %d, whose "+
 				":value is %.*s",
 				quoteMax, c.returnValue.String(), c.pos.invokeLine,
 				quoteMax, c.invokeValue.String())
 		}
 	}
+
 	c.op.Key = key
 	if c.function == "read" {
 		return c.readResult(returned, kind)
 	}
-	if !(isNil(invoked) && isNil(returned)) && returned.String() != invoked.String() {
+
+	bothNil := isNil(invoked) && isNil(returned)
+	if !bothNil && returned.String() != invoked.String() {
 		return fmt.Errorf(":value %.*s differs from the invocation on line %d, whose "+
 			":value is %.*s",
 			quoteMax, c.returnValue.String(), c.pos.invokeLine, quoteMax, c.invokeValue.String())
@@ -338,7 +348,8 @@ func (s valueShape) read(c *jepsenCall, kind keyKind) error {
 
 // readResult fills in c.op for a read that has returned the given value.
 func (c *jepsenCall) readResult(value *edn.Value, kind keyKind) error {
-	c.op.Action, c.pos.readsNil = record.Get, c.succeeded && isNil(value)
+	c.op.Action = record.Get
+	c.pos.readsNil = c.succeeded && isNil(value)
 	switch {
 	case !c.succeeded, isNil(value) && kind == stringKey:
 	case isNil(value):
@@ -356,27 +367,34 @@ func (c *jepsenCall) readChange(invoked *edn.Value, kind keyKind) error {
 	if isNil(invoked) && kind == stringKey {
 		invoked = &edn.Value{Kind: edn.String}
 	}
+
 	if c.function == "append" {
-		c.op.Action, c.op.Value = record.Append, plainText(invoked)
+		c.op.Action = record.Append
+		c.op.Value = plainText(invoked)
 		if kind == listKey {
 			c.op.Value = strconv.Quote(c.op.Value)
 		}
 		return nil
 	}
+
 	if c.function == "write" {
 		c.op.Action = record.Clear
 		if !isNil(invoked) {
-			c.op.Action, c.op.Value = record.Write, plainText(invoked)
+			c.op.Action = record.Write
+			c.op.Value = plainText(invoked)
 		}
 		return nil
 	}
+
 	to := second(invoked)
 	if isNil(to) {
 		return fmt.Errorf("invalid :value %.*s; want [old new], where new is not nil", quoteMax,
 			c.invokeValue.String())
 	}
 	from := &invoked.Items[0]
-	c.op.Action, c.op.Expected, c.op.Value = record.CompareAndSet, plainText(from), plainText(to)
+	c.op.Action = record.CompareAndSet
+	c.op.Expected = plainText(from)
+	c.op.Value = plainText(to)
 	if isNil(from) && kind == stringKey {
 		c.op.Expected = ""
 	} else if isNil(from) {

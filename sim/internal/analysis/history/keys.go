@@ -39,7 +39,8 @@ type keyUse struct {
 // classifyKeys returns the use of each key.
 func (h *History) classifyKeys(calls []jepsenCall, s valueShape) map[string]*keyUse {
 	keys := map[string]*keyUse{}
-	hasAppends, hasStrings := false, false
+	hasAppends := false
+	hasStrings := false
 	for i := range calls {
 		c := &calls[i]
 		if !c.hasModel() {
@@ -54,13 +55,15 @@ func (h *History) classifyKeys(calls []jepsenCall, s valueShape) map[string]*key
 		hasAppends = hasAppends || k.hasAppend
 		hasStrings = hasStrings || k.getsEmptyString || k.getsString && k.hasAppend
 	}
+
 	h.Tokens = splitList
 	h.Initials = map[string]keymodel.State{}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		k := keys[key]
 		switch {
 		case hasAppends && hasStrings && k.isString():
-			k.kind, h.Initials[key] = stringKey, keymodel.Holding("")
+			k.kind = stringKey
+			h.Initials[key] = keymodel.Holding("")
 		case k.isList() && (hasAppends || h.isOfWorkload):
 			k.kind = listKey
 			h.Initials[key] = keymodel.State{}
@@ -85,7 +88,8 @@ func (k *keyUse) note(c *jepsenCall, s valueShape) {
 	switch {
 	case !ok || c.op.Outcome != record.OK:
 	case value.Kind == edn.Sequence:
-		k.readsList, k.readsEmptyList = true, k.readsEmptyList || len(value.Items) == 0
+		k.readsList = true
+		k.readsEmptyList = k.readsEmptyList || len(value.Items) == 0
 	case value.Kind == edn.String && c.name == "get":
 		k.getsString = true
 		k.getsEmptyString = k.getsEmptyString || value.Text == ""

@@ -79,7 +79,9 @@ func (k *keyUse) isBeyond(event uint64) bool {
 // model, so a call that does not fit its model becomes the limit.
 func (k *keyUse) read(c *jepsenCall, s valueShape) error {
 	if k.isBeyond(c.op.Invoked) || c.function == "read" && k.isBeyond(c.op.Returned) {
-		c.op.Action, c.op.Key = record.Get, s.keyOf(c) // the response is not checked
+		// The response is not checked.
+		c.op.Action = record.Get
+		c.op.Key = s.keyOf(c)
 		return nil
 	}
 	err := s.read(c, k.kind)

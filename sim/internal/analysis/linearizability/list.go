@@ -59,6 +59,7 @@ func (h *History) listOf(requests []*record.Operation) *list {
 	if h.Tokens == nil || h.initial(requests[0].Key).Present {
 		return nil
 	}
+
 	l := &list{History: h, appends: map[string]*record.Operation{}}
 	for _, o := range requests {
 		row := h.Model.Row(o.Action)
@@ -66,9 +67,12 @@ func (h *History) listOf(requests []*record.Operation) *list {
 			l.reads = append(l.reads, listRequest{Operation: o})
 			continue
 		}
+
 		tokens := h.Tokens(o.Value)
-		if row.Effect != operation.Extends || len(tokens) != 1 || l.appends[tokens[0]] != nil ||
-			returned(o) && o.Outcome != record.OK {
+		isUniqueAppend := row.Effect == operation.Extends && len(tokens) == 1 &&
+			l.appends[tokens[0]] == nil
+		hasFailed := returned(o) && o.Outcome != record.OK
+		if !isUniqueAppend || hasFailed {
 			return nil
 		}
 		l.appends[tokens[0]] = o
@@ -79,6 +83,7 @@ func (h *History) listOf(requests []*record.Operation) *list {
 	if !h.splitReads(l.reads) {
 		return nil
 	}
+
 	byReturn := func(a, b listRequest) int { return cmp.Compare(a.Returned, b.Returned) }
 	slices.SortStableFunc(l.done, byReturn)
 	slices.SortStableFunc(l.reads, byReturn)
@@ -177,6 +182,7 @@ func (l *list) checkAppends(r listRequest) *KeyVerdict {
 		}
 		return nil
 	}
+
 	for _, token := range r.tokens {
 		if a := firstAbsent(l.appends[token].Invoked); a != nil {
 			kind, place := Replaced, "but not"
@@ -189,6 +195,7 @@ func (l *list) checkAppends(r listRequest) *KeyVerdict {
 		}
 		isSeen[token] = true
 	}
+
 	if a := firstAbsent(r.Invoked); a != nil {
 		return l.verdict(r, ListVerdict{Missing, a.tokens[0], a.Operation},
 			"without %s, although %s had succeeded", quote(a.tokens[0]), l.name(a.Operation))

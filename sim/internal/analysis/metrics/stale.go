@@ -78,6 +78,7 @@ func (a *staleMeter) observe(r *record.Record) {
 		a.commands = map[uint64]command{}
 		a.startLog()
 	}
+
 	switch r.Kind {
 	case record.FaultBegan:
 		if r.Verb == record.ForceCluster && r.Success {

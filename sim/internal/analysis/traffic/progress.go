@@ -63,7 +63,8 @@ func (l *Log) Progress() *Progress {
 	p.Subject = l.subject(p.Leader)
 	switch {
 	case l.last.Ending == record.Stormed:
-		p.Subject, p.From = l.last.Peer, p.To.Add(-l.last.Bound)
+		p.Subject = l.last.Peer
+		p.From = p.To.Add(-l.last.Bound)
 	case l.healed.Kind != 0:
 		p.From = l.healed.At
 	default:
@@ -138,6 +139,7 @@ func (p *Progress) countMessages() {
 			}
 		}
 	}
+
 	p.Queue.Delay = delays[p.Queue.Server]
 	slices.SortFunc(p.Links, func(a, b Link) int {
 		return cmp.Or(b.Sent-a.Sent, cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
@@ -174,6 +176,7 @@ func (p *Progress) Entries() (out text.Entries) {
 	if p.Subject == raft.None {
 		return nil
 	}
+
 	label, period := "no progress", "for"
 	if p.mayBeAdvancing() {
 		label, period = "end of run", "the last"
@@ -184,6 +187,7 @@ func (p *Progress) Entries() (out text.Entries) {
 		period += fmt.Sprintf("; %v has applied %d of %d", p.Subject, applied, p.log.applied)
 	}
 	out.Add(label, period)
+
 	out.Add("servers", p.serverLines()...)
 	if p.isLockstep() {
 		out.Add("hint", lockstepHint)
@@ -195,6 +199,7 @@ func (p *Progress) Entries() (out text.Entries) {
 			"at most %s in flight to one server (%v at %s), delayed by up to %s",
 			text.Count(q.Length, "message"), q.Server, Seconds(q.At), vocabulary.Duration(q.Delay)))
 	}
+
 	out = append(out, p.log.outputOf(p.Subject)...)
 	if p.Leader != p.Subject {
 		out = append(out, p.log.outputOf(p.Leader)...)
@@ -217,6 +222,7 @@ func (p *Progress) serverLines() (lines []string) {
 		record.BecameFollower: "follower", record.BecamePreCandidate: "pre-candidate",
 		record.BecameCandidate: "candidate", record.BecameLeader: "leader",
 	}
+
 	for _, id := range p.log.expected() {
 		s := &p.log.servers[id]
 		line := id.String() + ": "

@@ -51,16 +51,18 @@ func (l *Log) Recent(id raft.ServerID, event uint64) []Series {
 func (l *Log) SetApart(id raft.ServerID, event uint64, idSize int) {
 	var last *step
 	for i := l.firstOf(event+1) - 1; i >= 0; i-- {
-		switch s := &l.steps[i]; {
+		s := &l.steps[i]
+		switch {
 		case last == nil && (s.Event < event || s.isReturn): // a late reply already has both
 			return
 		case last == nil && s.Kind == record.Delivered && s.Peer == id:
 			last = s
 			s.isApart = true
-		case last != nil && s.Kind == record.Sent && s.Server == id && s.Peer == last.Server &&
-			len(last.payload) >= idSize && strings.HasPrefix(s.payload, last.payload[:idSize]):
-			last.answers = s
-			return
+		case last != nil && s.Kind == record.Sent && s.Server == id && s.Peer == last.Server:
+			if len(last.payload) >= idSize && strings.HasPrefix(s.payload, last.payload[:idSize]) {
+				last.answers = s
+				return
+			}
 		}
 	}
 }
@@ -116,7 +118,8 @@ func (l *Log) collect(
 				isComplete = false
 				continue
 			}
-			link.lines, link.current = link.lines+1, len(all)
+			link.lines++
+			link.current = len(all)
 			all = append(all, Series{From: s.Server, To: s.Peer, Description: description})
 		}
 		all[link.current].add(&s, i)
