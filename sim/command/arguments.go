@@ -32,6 +32,7 @@ func (c *command) parse(sh *shell, args []string) (operands []string, err error)
 		origins[f.name] = fromDefault
 		f.setDefault()
 	}
+
 	for len(args) > 0 {
 		word := args[0]
 		args = args[1:]
@@ -47,6 +48,7 @@ func (c *command) parse(sh *shell, args []string) (operands []string, err error)
 			operands = append(operands, word)
 			continue
 		}
+
 		f, err := flagNamed(c.name, all, name)
 		if err != nil {
 			return nil, err
@@ -63,6 +65,7 @@ func (c *command) parse(sh *shell, args []string) (operands []string, err error)
 			return nil, fmt.Errorf("%w; see sim help %s", err, c.name)
 		}
 	}
+
 	return operands, c.readEnvironment(sh, origins)
 }
 
@@ -182,10 +185,12 @@ func (f *flagDefinition) set(original, value string, origin flagOrigin) (err err
 		*v, err = strconv.ParseUint(value, 0, 64)
 	case *eventNumber:
 		var n uint64
-		if n, err = strconv.ParseUint(value, 10, 64); n == 0 {
+		n, err = strconv.ParseUint(value, 10, 64)
+		if n == 0 {
 			err = strconv.ErrRange
 		}
-		*v, want = eventNumber(n), "an event number, as printed with -v"
+		*v = eventNumber(n)
+		want = "an event number, as printed with -v"
 	case *time.Duration:
 		*v, err = time.ParseDuration(value)
 		want = "a duration such as 10m"
@@ -217,6 +222,7 @@ func (f *flagDefinition) set(original, value string, origin flagOrigin) (err err
 	default:
 		panic("sim: -" + f.name + " has an unsupported type")
 	}
+
 	if err != nil {
 		return fmt.Errorf("invalid %s: want %s", original, want)
 	}

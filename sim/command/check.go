@@ -43,6 +43,7 @@ func (o *checkOptions) run(sh *shell, operands []string) (int, error) {
 	if code, err := try("-o", o.file, page); err != nil {
 		return code, err
 	}
+
 	h, err := readHistory(sh, operands[0])
 	if err != nil {
 		return exitInvalid, err
@@ -53,6 +54,7 @@ func (o *checkOptions) run(sh *shell, operands []string) (int, error) {
 	if o.nilUnknown {
 		h.IgnoreNil()
 	}
+
 	verdict := h.Verdict()
 	if o.json {
 		_, err = fmt.Fprintf(sh.stdout, "%s\n", verdict.JSON())
@@ -90,6 +92,7 @@ func readHistory(sh *shell, name string) (*history.History, error) {
 		}
 		from = file
 	}
+
 	data, err := io.ReadAll(io.LimitReader(from, history.MaxBytes+1))
 	if err != nil {
 		return nil, err
@@ -98,6 +101,7 @@ func readHistory(sh *shell, name string) (*history.History, error) {
 		return nil, fmt.Errorf("%s: the history is larger than %d MiB; shorten it or split it by "+
 			"key", text.ShellQuote(name), history.MaxBytes>>20)
 	}
+
 	h, err := history.Read(data)
 	if err != nil {
 		err = fmt.Errorf("%s: %w", text.ShellQuote(name), err)

@@ -38,6 +38,7 @@ func (o *diffOptions) run(sh *shell, operands []string) (int, error) {
 	if o.against == "" {
 		return sh.diffRuns(operands, operands, o.set)
 	}
+
 	stop := newStopContext(0)
 	defer stop.release()
 	finder, err := sh.newFinder()
@@ -45,6 +46,7 @@ func (o *diffOptions) run(sh *shell, operands []string) (int, error) {
 		return exitOutput, err
 	}
 	defer os.RemoveAll(finder.Scratch)
+
 	c := versionPair{sh: sh, baseline: o.against}
 	before, now, err := c.traces(stop, finder, operands[0], o.set)
 	if err != nil {
@@ -64,12 +66,15 @@ func (sh *shell) diffRuns(runs, names []string, set []scenario.Assignment) (int,
 		return exitInvalid, err
 	}
 	defer first.close()
+
 	second, err := openRecords(runs[1], set)
 	if err != nil {
 		return exitInvalid, err
 	}
 	defer second.close()
-	first.name, second.name = names[0], names[1]
+	first.name = names[0]
+	second.name = names[1]
+
 	difference, err := timeline.Diff(first.play, second.play)
 	if err != nil {
 		return exitInvalid, err
@@ -79,6 +84,7 @@ func (sh *shell) diffRuns(runs, names []string, set []scenario.Assignment) (int,
 			text.Line(first.name), text.Line(second.name))
 		return exitPass, err
 	}
+
 	if first.header.Protocol == second.header.Protocol {
 		difference.Protocol = first.header.Protocol
 	}
@@ -89,6 +95,7 @@ func (sh *shell) diffRuns(runs, names []string, set []scenario.Assignment) (int,
 		difference.Origin = first.header.Origin
 	}
 	err = difference.Write(sh.stdout, first.name, second.name, sh.width)
+
 	if first.header.Origin != nil {
 		return exitViolation, err
 	}

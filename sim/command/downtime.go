@@ -40,6 +40,7 @@ func (o *downtimeOptions) run(sh *shell, operands []string) (int, error) {
 	if err = cmp.Or(err, o.rates.Check()); err != nil {
 		return exitInvalid, err
 	}
+
 	var s scenario.Resolved
 	voters := 0 // before Crash raises their number
 	if name == "" {
@@ -54,6 +55,7 @@ func (o *downtimeOptions) run(sh *shell, operands []string) (int, error) {
 	if err != nil {
 		return exitInvalid, err
 	}
+
 	measured, err := downtime.Measure(s.Scenario)
 	if err != nil {
 		return exitInvalid, err
@@ -61,6 +63,7 @@ func (o *downtimeOptions) run(sh *shell, operands []string) (int, error) {
 	measured.IsDefault = name == ""
 	measured.Study = s.Study
 	measured.Voters = cmp.Or(voters, measured.Voters)
+
 	report := downtime.NewReport(o.rates, measured)
 	if o.json {
 		_, err = fmt.Fprintf(sh.stdout, "%s\n", report.JSON())

@@ -48,12 +48,14 @@ func (o *exploreOptions) startFrom(sh *shell, name string) error {
 				"options", flag, text.ShellQuote(name))
 		}
 	}
+
 	if !o.given("terms") {
 		o.scope.Terms = 1
 	}
 	if !o.given("commands") {
 		o.scope.Commands = 0
 	}
+
 	path := name
 	if !strings.HasSuffix(name, ".txt") {
 		path = filepath.Join("testdata", "raft", name+".txt")

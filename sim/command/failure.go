@@ -77,14 +77,17 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	result.Explain(s)
 	o := k.flags.timelineFor(k.shell, s, result.Seed, result)
 	if !k.flags.full && !k.flags.hasStop && result.LacksProgress() && result.Stuck == "" {
-		o.Abridge, o.StallStart = true, result.LastProgress(s)
+		o.Abridge = true
+		o.StallStart = result.LastProgress(s)
 	}
+
 	var marked bytes.Buffer
 	if k.held.released {
 		o.From = result.Violation.At.Add(-timeline.Lead)
 		o.CutNote = "the rest of the run is shown above"
 		marked.WriteString("\nThe timeline again, from shortly before the first violation:\n")
 	}
+
 	printer := timeline.New(&marked, o)
 	again := timelimit.Lab{Unread: lab.Unread{Identity: true}}
 	if result.Stuck != "" {
@@ -98,9 +101,11 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	} else if again.Run(s, result.Seed, printer.Observe).Hash != result.Hash {
 		return // the run is nondeterministic, and the verdict is about the first one
 	}
+
 	printer.PrintStore(lab.FinalStore(result))
 	_ = printer.Close() // writes to memory
-	k.held.text, k.evidence = marked, result.Evidence(k.shell.width)
+	k.held.text = marked
+	k.evidence = result.Evidence(k.shell.width)
 }
 
 // newObserver returns a Lab for runs whose identity is not needed, which saves their control runs.

@@ -59,11 +59,13 @@ func (o *playOptions) run(sh *shell, operands []string) (int, error) {
 		return exitInvalid, errors.New("cannot use -lesson with a scenario, -bug, -set, or " +
 			"-seed: each lesson defines its scenario")
 	}
+
 	defer gobuild.Release()
 	initial, err := o.initialScenario(sh, len(operands) == 0)
 	if err != nil {
 		return exitInvalid, err
 	}
+
 	path := cmp.Or(o.file, results.Path(initial.Name+"-play.html"))
 	if o.file == "" {
 		_ = os.MkdirAll(filepath.Dir(path), 0o777) // the check below reports any failure
@@ -71,12 +73,14 @@ func (o *playOptions) run(sh *shell, operands []string) (int, error) {
 	if code, err := try("-o", path, playPageKind); err != nil {
 		return code, err
 	}
+
 	stop := newStopContext(0)
 	defer stop.release()
 	program, err := playProgram(stop, sh, o.bug, play.Archived)
 	if err != nil {
 		return concludeBuild(sh, err), nil
 	}
+
 	err = sh.create("-o", path, playPageKind, func(w io.Writer) error {
 		return play.Write(w, initial, program)
 	})
@@ -119,6 +123,7 @@ func (o *playOptions) initialScenario(sh *shell, alone bool) (initial play.Scena
 		}
 		initial.Bug = bug.Name
 	}
+
 	if alone && bug != nil && bug.Case != "" {
 		in = scenario.Input{Name: bug.Name + ".toml", Data: []byte(bug.Case)}
 		if in.Set, err = o.assignmentsWithSeed(sh); err == nil {
@@ -130,10 +135,12 @@ func (o *playOptions) initialScenario(sh *shell, alone bool) (initial play.Scena
 	if err != nil {
 		return initial, err
 	}
+
 	if p := resolved.Cluster.Server.Protocol; p != "" && p != otherProtocol {
 		return initial, fmt.Errorf("sim play supports only raft and %s, not %s",
 			otherProtocol, text.Line(p))
 	}
+
 	initial.Name = resolved.Name
 	initial.Seed = 1
 	initial.Lesson = o.lesson

@@ -86,9 +86,11 @@ func (o *readOptions) run(sh *shell, operands []string) (int, error) {
 	if code, err := try("-o", o.file, kind); err != nil {
 		return code, err
 	}
+
 	if err := r.analyze(); err != nil {
 		return exitInvalid, err
 	}
+
 	if o.file != "" {
 		if err := sh.create("-o", o.file, kind, r.writeFile); err != nil || o.file == "-" {
 			return exitPass, err

@@ -23,6 +23,7 @@ func readLogs(sh *shell, operands []string) (log *lines.Log, notes []string, err
 	names, err := filesOf(operands, "logs")
 	progress := readProgress{progressLine: newProgressLine(sh)}
 	defer sh.paint("")
+
 	var unread error
 	for _, name := range names {
 		err := readLog(&r, name, &progress)
@@ -39,10 +40,12 @@ func readLogs(sh *shell, operands []string) (log *lines.Log, notes []string, err
 			notes = append(notes, text.ShellQuote(name)+" was read up to this error: "+err.Error())
 		}
 	}
+
 	log = r.Log()
 	if len(log.Facts) == 0 && unread != nil {
 		return nil, nil, unread
 	}
+
 	unused := slices.DeleteFunc(names, func(name string) bool {
 		return slices.ContainsFunc(log.Streams, func(s lines.Stream) bool { return s.File == name })
 	})

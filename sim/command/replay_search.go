@@ -17,6 +17,7 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 	if !r.saved.MayHaveFailed() {
 		return 0
 	}
+
 	defer sh.during("looking for the saved failure")()
 	result := (&timelimit.Lab{Thorough: true, Controls: &sh.controls}).Run(s, *s.Seed, nil)
 	if result.Stuck != "" {
@@ -26,6 +27,7 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 	if !replay.NeedsSearch(s, r.saved.Saved, &result) {
 		return 0
 	}
+
 	stop := newStopContext(r.budget)
 	line := newProgressLine(sh)
 	defer stop.release()
@@ -34,18 +36,21 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 		sh.tell("sim: the saved run no longer shows its failure; searching similar runs " +
 			"(Ctrl-C reports the result so far)")
 	}
+
 	budget := replay.Full
 	if r.budget > 0 {
 		budget.Runs = math.MaxInt32
 		budget.Events = math.MaxUint64
 	}
-	budget.Workers, budget.Stop = r.workers, stop.Done()
+	budget.Workers = r.workers
+	budget.Stop = stop.Done()
 	budget.Progress = func(o *replay.Outcome) {
 		line.show(func(after time.Duration) string {
 			return fmt.Sprintf("%s in %v, %d passed", text.Count(o.Runs, "similar run"),
 				after.Round(time.Second), o.Passed)
 		})
 	}
+
 	r.searched = replay.Search(s, r.saved.Saved, &result, budget)
 	r.hung = r.searched.Hung
 	if r.searched.Failing != nil {

@@ -34,6 +34,7 @@ func (sh *shell) parseShard(value string) (campaign.Shard, error) {
 	if err != nil {
 		return shard, fmt.Errorf("invalid shard %q; want I/N or auto/N, such as auto/7", value)
 	}
+
 	var names, found []string
 	for _, index := range jobIndexVariables {
 		names = append(names, index.variable)
@@ -42,6 +43,7 @@ func (sh *shell) parseShard(value string) (campaign.Shard, error) {
 			shard.Number = shardNumber(value, index.first, shard.Count)
 		}
 	}
+
 	switch {
 	case len(found) == 0:
 		return shard, fmt.Errorf("%s needs a job array, but none of %s is set; give the shard "+

@@ -125,29 +125,18 @@ func (p *stepper) execute(line string) error {
 	case "e", "E", "f", "F", "v", "V":
 		return p.goToLandmark(line)
 	}
+
 	command, argument, _ := strings.Cut(line, " ")
 	argument = strings.TrimSpace(argument)
-	now := p.now()
-	last := p.whole.Events
 	switch command {
 	case "s":
 		return p.show(argument)
 	case "g":
-		event, err := strconv.ParseUint(argument, 10, 64)
-		if err != nil {
-			stop, err := lab.Until(argument)
-			if err != nil {
-				return fmt.Errorf("invalid event or time %q: want a value such as 120 or 1.3s",
-					argument)
-			}
-			event = lastEvent(p.scenario, stop)
-		}
-		if event == 0 || event > last {
-			return fmt.Errorf("event %d is out of range: want 1 to %d", event, last)
-		}
-		p.goTo(event)
-		return nil
+		return p.goToEventOrTime(argument)
 	}
+
+	now := p.now()
+	last := p.whole.Events
 	count, err := strconv.ParseUint(cmp.Or(argument, "1"), 10, 64)
 	switch {
 	case command != "" && command != "n" && command != "b":
@@ -164,6 +153,25 @@ func (p *stepper) execute(line string) error {
 	default:
 		p.goTo(now + min(count, last-now))
 	}
+	return nil
+}
+
+// goToEventOrTime executes the command g, whose argument is an event number or a time.
+func (p *stepper) goToEventOrTime(argument string) error {
+	event, err := strconv.ParseUint(argument, 10, 64)
+	if err != nil {
+		stop, err := lab.Until(argument)
+		if err != nil {
+			return fmt.Errorf("invalid event or time %q: want a value such as 120 or 1.3s",
+				argument)
+		}
+		event = lastEvent(p.scenario, stop)
+	}
+
+	if last := p.whole.Events; event == 0 || event > last {
+		return fmt.Errorf("event %d is out of range: want 1 to %d", event, last)
+	}
+	p.goTo(event)
 	return nil
 }
 

@@ -17,11 +17,13 @@ func (d *harness) write(out *raft.Output) {
 		}
 		w.HardState = out.HardState
 	}
+
 	if out.InstallSnapshot {
 		d.writeSnapshot(out)
 	} else {
 		d.compactDisk(out.CutThrough)
 	}
+
 	if out.SaveFrom != 0 {
 		if out.SaveFrom <= w.Base.Index || out.SaveFrom > w.Last().Index+1 {
 			d.abort("save-out-of-range",
@@ -34,6 +36,7 @@ func (d *harness) write(out *raft.Output) {
 		w.Save(out.SaveFrom, out.Entries)
 		d.savedFrom = out.SaveFrom
 	}
+
 	d.unsynced = out.SaveHardState || out.SaveFrom != 0 || out.InstallSnapshot || d.unsynced
 }
 

@@ -17,10 +17,12 @@ func (d *harness) exercise(id, name, rule, question string, isRight func() bool)
 	if d.bug != nil {
 		return
 	}
+
 	markPage(newPage)
 	right, panicked := d.try(func() bool { d.start(3); return isRight() })
 	d.panicked = panicked
 	d.endBlame()
+
 	switch {
 	case d.blamed != nil && (!right || d.blamed.Step <= d.step):
 		d.bug = d.blamed
@@ -36,7 +38,8 @@ func (d *harness) exercise(id, name, rule, question string, isRight func() bool)
 		}
 		if panicked && d.step == 1 { // step 1 does not involve log indexes
 			id, name = "panic", "the server panics"
-			rule, question = "", "What does the code at that position assume?"
+			rule = ""
+			question = "What does the code at that position assume?"
 		}
 		d.bug = &Failure{
 			ID: id, Name: name, Rule: rule, Question: question, Lines: foldRepeats(d.transcript),
@@ -112,6 +115,7 @@ func (d *harness) try(isRight func() bool) (right, hasPanicked bool) {
 			d.blameEndless()
 		}
 	}()
+
 	watchdog.Do("a step", nil, func(c *watchdog.Call) {
 		hasPanicked = true
 		defer func() {

@@ -72,6 +72,7 @@ func (h *labHistory) hintAfterRestart(id string) string {
 		if restart < 0 {
 			break
 		}
+
 		for _, e := range events[restart:] {
 			if e.Kind == record.BecameFollower && e.Term < term {
 				return fmt.Sprintf("After it votes in term %d, %v restarts and is in term %d. Is "+

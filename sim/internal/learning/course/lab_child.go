@@ -22,15 +22,18 @@ func GradeLabInChild(ctx context.Context, path string, asked int, o LabOptions) 
 	if err = errors.Join(err, absErr); err != nil {
 		return Verdict{}, err
 	}
+
 	labbuild.WarnOfRelease(ctx, abs)
 	cmd := child{program: self, module: abs}.command(ctx, asked)
 	cmd.Args = append(cmd.Args, "-rounds", strconv.Itoa(o.Seeds))
 	for _, a := range o.Set {
 		cmd.Args = append(cmd.Args, "-set", a.Key+"="+a.Value)
 	}
+
 	var diagnostics strings.Builder
 	cmd.Stderr = &diagnostics
 	out, err := cmd.Output()
+
 	var v Verdict
 	_, exited := errors.AsType[*exec.ExitError](err)
 	switch {
@@ -47,6 +50,7 @@ func GradeLabInChild(ctx context.Context, path string, asked int, o LabOptions) 
 			Lines: lastLines(fmt.Sprintf("%s%v", diagnostics.String(), cmd.ProcessState)),
 		}}
 	}
+
 	v.Name = path
 	return v, nil
 }

@@ -105,7 +105,9 @@ func symptomOf(r *lab.Result) string {
 	if r.Ending == record.Stormed && r.Violation.Check == check.Liveness {
 		return "storm"
 	}
-	switch v := r.Violation; v.Check {
+
+	v := r.Violation
+	switch v.Check {
 	case check.Assertion:
 		alias := map[string]string{
 			"apply-changed": "divergence", "rpc": "api", "snapshot-order": "apply-order",
@@ -140,11 +142,13 @@ var electionBugs = []string{"two-votes", "two-leaders", "term-decreases", "no-le
 func (h *labHistory) classify(
 	r *lab.Result, hasSnapshots bool, blocked []record.Record,
 ) (id string, server raft.ServerID) {
-	id, cause := symptomOf(r), h.cause()
+	id = symptomOf(r)
+	cause := h.cause()
 	server = cause.Server
 	if lacksProgress(r) {
 		server = h.traffic.Progress().Subject
 	}
+
 	stuck := slices.IndexFunc(blocked, func(e record.Record) bool {
 		return strings.Contains(e.Text, "goroutines are blocked in sync.") &&
 			strings.Contains(e.Text, "Lock")

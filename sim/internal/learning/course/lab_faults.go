@@ -47,6 +47,7 @@ func (g *labGrader) reduceFaults(run labRun, first *lab.Result) (labRun, *FaultM
 	if g.hasOwnFaults() || symptomOf(first) == "snapshot-parsed" || symptomOf(first) == "api" {
 		return run, nil
 	}
+
 	found, labRuns := run, 0
 	if len(run.extras) > 0 {
 		found, labRuns = g.search(withLabFaults(run, first), first, g.Seeds)
@@ -56,6 +57,7 @@ func (g *labGrader) reduceFaults(run labRun, first *lab.Result) (labRun, *FaultM
 			"This run injects only the kinds of faults that the lab's tests do, though not with " +
 			"the same timing, so the grader may hit the bug too."}
 	}
+
 	model := &FaultModel{LabRuns: labRuns}
 	var names []string
 	for _, e := range run.extras {

@@ -35,7 +35,9 @@ func (d *harness) receive(from raft.ServerID, term raft.Term, m raft.Message) ra
 	m.Term = term
 	m = d.toServer(m)
 	if m.Type == raft.InstallSnapshot {
-		m.Membership, m.Data, m.Done = d.members(), d.snapshotOf(m.LastIncluded).Data, true
+		m.Membership = d.members()
+		m.Data = d.snapshotOf(m.LastIncluded).Data
+		m.Done = true
 	}
 	d.deliver(fmt.Sprintf("n1 receives from %v: %s", from, describe(&m)),
 		raft.Input{Type: raft.Receive, Message: &m})
@@ -146,6 +148,7 @@ func (p *peer) respond(m *raft.Message) raft.Message {
 		Type: raft.AppendEntriesResponse, PrevLogIndex: m.PrevLogIndex, Number: m.Number,
 		Round: m.Round,
 	}
+
 	at := m.PrevLogIndex
 	switch {
 	case m.Type == raft.InstallSnapshot:
@@ -168,11 +171,13 @@ func (p *peer) respond(m *raft.Message) raft.Message {
 				p.log = append(p.log[:at:at], e.Term)
 			}
 		}
-		a.Success, a.MatchIndex = true, at+raft.Index(len(m.Entries))
+		a.Success = true
+		a.MatchIndex = at + raft.Index(len(m.Entries))
 		if a.MatchIndex > 0 {
 			a.MatchTerm = p.log[a.MatchIndex-1]
 		}
 	}
+
 	if !a.Success && !a.Done {
 		p.rejections++
 	}

@@ -105,10 +105,13 @@ func translate(
 		e := entry(raft.LogState{Index: *i, Term: *t})
 		*i, *t = e.Index, e.Term
 	}
-	m.Term, m.Entries = term(m.Term), slices.Clone(m.Entries)
+
+	m.Term = term(m.Term)
+	m.Entries = slices.Clone(m.Entries)
 	for i := range m.Entries {
 		m.Entries[i].Term = term(m.Entries[i].Term)
 	}
+
 	switch m.Type {
 	case raft.RequestVote:
 		at(&m.LastLogIndex, &m.LastLogTerm)
@@ -122,6 +125,7 @@ func translate(
 	case raft.InstallSnapshot, raft.InstallSnapshotResponse:
 		m.LastIncluded = entry(m.LastIncluded)
 	}
+
 	switch {
 	case m.Success || m.Done && m.Type == raft.InstallSnapshotResponse:
 		at(&m.MatchIndex, &m.MatchTerm)

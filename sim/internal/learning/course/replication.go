@@ -54,20 +54,25 @@ func testAppend(d *harness) {
 			}
 			return d.sentTo(3).Success && d.logEndsWith(2, 1, 1)
 		})
+
 	d.exercise("wrong-match-index", "a successful response has the wrong MatchIndex", ruleOfMatch,
 		"What does the leader learn from MatchIndex in the response?",
 		func() bool { return d.entries(1, log{1, 1}, 0, 0).MatchIndex == 2 })
+
 	d.exercise("prev-index-unchecked", "prevLogIndex is not checked against the end of the log",
 		ruleOfPrevious,
 		"At which index does this entry belong, and does n1 have the entries before it?",
 		func() bool { return !d.entries(1, log{1, 1, 1}, 2, 0).Success && d.last() == 0 })
+
 	d.exercise("heartbeat-unchecked", "heartbeats skip the log consistency check", ruleOfPrevious,
 		"What does the leader conclude about n1's log from a successful response?",
 		func() bool { return !d.entries(1, log{1, 1}, 2, 0).Success })
+
 	d.exercise("rejection-no-prev-index", "a rejection does not include the request's prevLogIndex",
 		ruleOfNext,
 		"Responses can arrive late or twice. How does the leader know which request was rejected?",
 		func() bool { return d.entries(1, log{1, 1, 1}, 2, 0).PrevLogIndex == 2 })
+
 	d.exercise("log-end-off-by-one", "the check for the end of the log is off by one",
 		ruleOfPrevious,
 		"What is the last index in n1's log?",
@@ -75,6 +80,7 @@ func testAppend(d *harness) {
 			d.entries(1, log{1}, 0, 0)
 			return d.entries(1, log{1, 1, 1}, 2, 0).MatchIndex <= 1 && d.last() == 1
 		})
+
 	d.exercise("no-append-at-end",
 		"entries that directly follow the end of the log are not appended",
 		ruleOfPrevious,
@@ -83,6 +89,7 @@ func testAppend(d *harness) {
 			d.entries(1, log{1}, 0, 0)
 			return d.entries(1, log{1, 1}, 1, 0).Success && d.logEndsWith(2, 1, 1)
 		})
+
 	for _, l := range []log{{1, 1, 1}, {1, 1}} {
 		d.exercise("wrong-match-index", "a successful response has the wrong MatchIndex",
 			ruleOfMatch,
@@ -93,6 +100,7 @@ func testAppend(d *harness) {
 				return int(d.entries(1, l, 2, 0).MatchIndex) == len(l)
 			})
 	}
+
 	d.exercise("mismatch-keeps-timer",
 		"AppendEntries that fails the consistency check does not reset the election timer",
 		ruleOfTimers, "n1 is missing entries. Is n3 still the current leader?",
@@ -101,6 +109,7 @@ func testAppend(d *harness) {
 			d.entries(1, log{1, 1}, 2, 0)
 			return d.timerReset()
 		})
+
 	testRepeatedAppend(d)
 }
 
@@ -110,20 +119,25 @@ func testRepeatedAppend(d *harness) {
 		d.entries(1, first, 0, 0)
 		return d.entries(1, second, after, 0).Success
 	}
+
 	d.exercise("duplicate-append", "the entries of a duplicate request are appended twice",
 		ruleOfAppending,
 		"At which index does the request place these entries?",
 		func() bool { twice(log{1}, log{1}, 0); return d.logEndsWith(1, 1) })
+
 	d.exercise("late-request-truncates", "a delayed request truncates the log", ruleOfAppending,
 		"n1 has already acknowledged entry 2. What does the leader now assume?",
 		func() bool { twice(log{1, 1}, log{1}, 0); return d.logEndsWith(2, 1, 1) })
+
 	d.exercise("late-heartbeat-truncates", "a delayed heartbeat truncates the log", ruleOfAppending,
 		"n1 has already acknowledged entry 2. What does the leader now assume?",
 		func() bool { twice(log{1, 1}, log{1}, 1); return d.logEndsWith(2, 1, 1) })
+
 	d.exercise("overlap-mishandled",
 		"a request that overlaps the log is rejected or only partly appended", ruleOfAppending,
 		"The leader missed a response. Which of these entries are new to n1?",
 		func() bool { return twice(log{1, 1}, log{1, 1, 1, 1}, 1) && d.logEndsWith(4, 1, 1, 1, 1) })
+
 	d.exercise("entries-rewritten", "entries that are already in the log are deleted and rewritten",
 		ruleOfAppending,
 		"n1 has acknowledged entry 2. What happens if n1 crashes between the deletion and the "+
@@ -137,6 +151,7 @@ func testFollowerCommit(d *harness) {
 		"the follower commits entries that the leader has not committed",
 		ruleOfLeaderCommit, "Does n1 know that a majority has these entries?",
 		func() bool { d.entries(1, log{1, 1}, 0, 0); return d.commit() == 0 })
+
 	d.exercise("heartbeat-no-commit", "the follower ignores leaderCommit in a heartbeat",
 		ruleOfLeaderCommit,
 		"When may a follower apply an entry? Up to which index does a request without entries "+
@@ -146,14 +161,17 @@ func testFollowerCommit(d *harness) {
 			d.entries(1, log{1, 1}, 2, 1)
 			return d.commit() >= 1 && d.indexOf(d.applied) >= 1
 		})
+
 	d.exercise("commit-beyond-log", "the follower commits entries that it does not have",
 		ruleOfLeaderCommit,
 		"The leader has committed three entries. Which of them can n1 apply?",
 		func() bool { d.entries(1, log{1}, 0, 3); return d.commit() <= 1 })
+
 	d.exercise("commit-beyond-leader", "the follower commits beyond leaderCommit",
 		ruleOfLeaderCommit,
 		"Up to which index has the leader committed?",
 		func() bool { d.entries(1, log{1, 1, 1}, 0, 2); return d.commit() <= 2 })
+
 	d.exercise("commit-before-append",
 		"the follower does not commit entries that arrive in the same request",
 		ruleOfLeaderCommit,
@@ -181,6 +199,7 @@ func testProposals(d *harness) {
 			"Which server would replicate this entry, and what should the client be told?",
 			func() bool { d.become(role); d.propose(); return d.last() == 0 && d.refusal != 0 })
 	}
+
 	const rule = "Figure 2, Leaders: a client's command is appended to the log, with currentTerm."
 	d.exercise("command-not-logged", "the leader does not append a command to its log", rule,
 		"Where is the command now, and what are the term and kind of its entry?",
@@ -195,6 +214,7 @@ func testProposals(d *harness) {
 			e := d.Entry(d.View().Last.Index)
 			return e.Kind == raft.Command && e.Command == command
 		})
+
 	d.exercise("wrong-proposed-index", "the leader reports the wrong index or term for a command",
 		rule,
 		"The simulator matches an applied entry to its request by index and term. Which values "+
@@ -211,13 +231,16 @@ func testReplication(d *harness) {
 		ruleOfCommit,
 		"Has any follower responded? What is the initial value of matchIndex?",
 		func() bool { d.lead(3); return d.committed() == 0 })
+
 	d.exercise("no-replication", "a command is not replicated", ruleOfNext,
 		"How does the entry get to n2?",
 		func() bool { d.elect(); d.propose(); return d.reaches(peer{id: 2}) })
+
 	d.exercise("no-retransmission", "lost entries are not resent", ruleOfNext,
 		"No more client requests arrive. Which entries is n2 missing, and which message could "+
 			"carry them?",
 		func() bool { d.elect(); d.propose(); d.heartbeat(); return d.reaches(peer{id: 2}) })
+
 	d.exercise("endless-retransmission", "acknowledged entries are resent forever", ruleOfNext,
 		"Is n2 still missing any entries? What should its nextIndex be?",
 		func() bool {
@@ -227,6 +250,7 @@ func testReplication(d *harness) {
 			d.heartbeat()
 			return len(d.sentTo(2).Entries) == 0
 		})
+
 	d.exercise("request-loop", "every response triggers another request", ruleOfHeartbeats,
 		"n2 has the whole log and knows the commit index. When does this exchange end?",
 		func() bool {
@@ -252,6 +276,7 @@ func testRejections(d *harness) {
 			d.elect()
 			return d.sentTo(2).PrevLogIndex >= 2
 		})
+
 	d.exercise("rejection-as-success", "a rejection is treated as a success", ruleOfNext,
 		"What is the value of success in the response, and which entries does n3 have?",
 		func() bool {
@@ -261,6 +286,7 @@ func testRejections(d *harness) {
 			d.exchange(&peer{id: 3}, 1)
 			return d.committed() == 0
 		})
+
 	d.exercise("no-backoff",
 		"the leader does not move nextIndex back, or does not initialize matchIndex to 0",
 		ruleOfNext,
@@ -272,6 +298,7 @@ func testRejections(d *harness) {
 			d.propose()
 			return d.reaches(peer{id: 3})
 		})
+
 	d.exercise("next-index-below-one", "rejections move nextIndex below 1", ruleOfMinIndex,
 		"These are duplicates of one rejection. How far back can nextIndex go?",
 		func() bool {
@@ -284,6 +311,7 @@ func testRejections(d *harness) {
 			}
 			return d.reaches(p)
 		})
+
 	d.exercise("stale-rejection-backoff",
 		"the rejection of a request from an earlier term sets nextIndex to 0", ruleOfMinIndex,
 		"n3 rejected an old request because of its stale term, without checking the log. Does "+
@@ -294,6 +322,7 @@ func testRejections(d *harness) {
 			d.propose()
 			return d.reaches(peer{id: 3})
 		})
+
 	d.exercise("deposed-handles-response", "a deposed leader handles an AppendEntries response",
 		ruleOfLeaders,
 		"This is the response to a request from term 1. What is n1's role now?",
@@ -329,6 +358,7 @@ func testLeaderCommit(d *harness) {
 			fmt.Sprintf("How many of the %d servers have this entry?", servers),
 			func() bool { d.lead(servers); d.catchUp(2); return d.committed() == 0 })
 	}
+
 	d.exercise("quorum-too-large",
 		"the leader does not count itself, or requires more than a majority",
 		ruleOfCommit, "After n2's response, which servers have the entry, including the leader?",
@@ -341,6 +371,7 @@ func testLeaderCommit(d *harness) {
 			d.catchUp(3)
 			return d.committed() == 0 // the next exercise diagnoses this case
 		})
+
 	d.exercise("partial-commit", "the leader does not commit every entry that a majority has",
 		ruleOfCommit,
 		"Which servers have the last entry, and when does n1 check that?",
@@ -351,6 +382,7 @@ func testLeaderCommit(d *harness) {
 			d.catchUp(2)
 			return d.committed() == d.last() && d.indexOf(d.applied) == d.last()
 		})
+
 	d.exercise("exact-match-only",
 		"the leader counts a follower for the entry at its matchIndex, but not for earlier entries",
 		ruleOfCommit,
@@ -362,6 +394,7 @@ func testLeaderCommit(d *harness) {
 			d.catchUp(2)
 			return d.committed() == first
 		})
+
 	d.exercise("leader-commit-not-sent", "the leader does not send its commitIndex to followers",
 		"Figure 2, AppendEntries: leaderCommit is the leader's commitIndex.",
 		"When can n2 apply the entry?",
@@ -372,6 +405,7 @@ func testLeaderCommit(d *harness) {
 			d.heartbeat()
 			return d.sentTo(2).LeaderCommit == d.last()
 		})
+
 	d.exercise("commit-decreases", "commitIndex decreases", ruleOfNoRollback, questionOfRollback,
 		func() bool {
 			d.entries(1, log{1, 1, 1}, 0, 2)
@@ -393,6 +427,7 @@ func testMatchIndex(d *harness) {
 			d.receive(2, 1, p.respond(&m))
 			return d.committed() < d.last()
 		})
+
 	d.exercise("duplicate-ack", "a duplicate response is counted twice", ruleOfMatch,
 		"Do you count responses, or track which entries each server has?",
 		func() bool {
@@ -402,9 +437,11 @@ func testMatchIndex(d *harness) {
 			d.catchUp(3)
 			return d.committed() < d.last()
 		})
+
 	d.exercise("duplicate-ack", "a duplicate response is counted twice", ruleOfMatch,
 		"Do you count responses or servers?",
 		func() bool { d.lead(5); d.receive(2, 1, d.catchUp(2)); return d.committed() == 0 })
+
 	d.exercise("match-index-decreases", "a delayed response decreases matchIndex", ruleOfMatch,
 		"Responses can be reordered. Has n2 already acknowledged the last entry?",
 		func() bool {
@@ -416,6 +453,7 @@ func testMatchIndex(d *harness) {
 			d.catchUp(3)
 			return d.committed() == d.last()
 		})
+
 	d.exercise("late-vote-reelects", "a delayed vote makes the leader reinitialize its state",
 		ruleOfMatch,
 		"n1 is already the leader. What did it know about n2's log before this vote arrived?",
@@ -426,6 +464,7 @@ func testMatchIndex(d *harness) {
 			d.catchUp(3)
 			return d.committed() == d.last()
 		})
+
 	d.exercise("stale-ack-counted", "a response from an earlier term is counted", ruleOfMatch,
 		"n1 is the leader again, but which request does this response belong to?",
 		func() bool {

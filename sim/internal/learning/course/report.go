@@ -21,10 +21,12 @@ func (v *Verdict) Text(width int) string {
 	if v.Lab != nil {
 		return v.labText(width)
 	}
+
 	var b strings.Builder
 	for i, s := range Steps[:v.Passed] {
 		fmt.Fprintf(&b, "step %d, %s: passed\n", i+1, s.Title)
 	}
+
 	m := v.Failure
 	if m == nil {
 		fmt.Fprintf(&b, "\nPASS: %s and %s\n", text.Count(v.Exercises, "exercise"),
@@ -38,12 +40,14 @@ func (v *Verdict) Text(width int) string {
 		}
 		return b.String()
 	}
+
 	fmt.Fprintf(&b, "step %d, %s: not passed\n\n", v.Passed+1, Steps[v.Passed].Title)
 	line := func(label, s string) {
 		if s != "" {
 			b.WriteString(text.Hanging(label, 10, width, s))
 		}
 	}
+
 	switch {
 	case m.Optimization:
 		line("missing", m.title())
@@ -59,10 +63,12 @@ func (v *Verdict) Text(width int) string {
 			fmt.Sprintf("%s, possibly for the same reason. To see that run, grade step %d.",
 				v.Earlier.title(), v.Earlier.Step))
 	}
+
 	b.WriteString("\n")
 	for _, shown := range m.Lines {
 		b.WriteString("    " + text.Line(shown) + "\n")
 	}
+
 	b.WriteString("\n")
 	line("rule", m.Rule)
 	line("hint", m.Question)

@@ -54,7 +54,8 @@ func (d *harness) compact(l log, through raft.Index) {
 func (d *harness) snapshot(index raft.Index, term raft.Term) {
 	s := d.snapshotOf(d.absolute(raft.LogState{Index: index, Term: term}))
 	if s.Index > d.written.Snapshot.Index {
-		d.disk.Snapshot, d.written.Snapshot = s, s
+		d.disk.Snapshot = s
+		d.written.Snapshot = s
 	}
 	d.deliver(fmt.Sprintf("n1's disk has persisted a snapshot through entry %d", s.Index),
 		raft.Input{Type: raft.SnapshotTaken, Snapshot: s})
@@ -78,9 +79,11 @@ func testCompaction(d *harness) {
 		`In Go, does Follows contain "snapshot_every"? In a module, is snapshot_taken
 			exported?`,
 		func() bool { return d.protocol.CanFollow("snapshot_every") })
+
 	d.exercise("disk-not-compacted", "the log on disk is not compacted",
 		rule, "What is the purpose of taking a snapshot?",
 		func() bool { d.compact(long, kept+2); return d.indexOf(d.written.Base.Index) >= 2 })
+
 	d.exercise("memory-not-compacted",
 		"the log in memory is not compacted at the snapshot's last index", rule,
 		"Which entries does the snapshot cover? The entry after them is committed, but is it in "+
@@ -90,18 +93,21 @@ func testCompaction(d *harness) {
 			d.snapshot(kept+2, 2)
 			return d.first() >= 3 && d.first() <= kept+3 && d.logEndsWith(kept+4, 2, 2)
 		})
+
 	d.exercise("compaction-shifts-index", "indexes are shifted after compaction", ruleOfIndexes,
 		"What is the index of the first remaining entry?",
 		func() bool {
 			d.compact(log{1, 1, 2}, 2)
 			return d.entries(2, log{1, 1, 2, 2}, 3, 2).Success && d.logEndsWith(4, 2, 2)
 		})
+
 	d.exercise("snapshot-term-lost", "the term of the snapshot's last entry is lost", ruleOfIndexes,
 		"The log is now empty. What were the index and term of its last entry?",
 		func() bool {
 			d.compact(log{1, 2}, 2)
 			return d.entries(2, log{1, 2}, 2, 2).Success && d.termOf(d.View().Last.Term) == 2
 		})
+
 	for _, late := range []log{{1, 1, 2}, {1}} {
 		d.exercise("request-before-snapshot",
 			"a request that starts before the end of the snapshot is mishandled",
@@ -115,6 +121,7 @@ func testCompaction(d *harness) {
 				return d.logEndsWith(3, 2)
 			})
 	}
+
 	d.exercise("hint-search-in-snapshot",
 		"the search for the first entry of a term runs into the snapshot", rule,
 		"The snapshot ends within the conflicting term. Where does the search stop?",
@@ -122,6 +129,7 @@ func testCompaction(d *harness) {
 			d.compact(log{1, 1, 1, 1}, 2)
 			return !d.entries(3, log{1, 1, 3, 3}, 4, 2).Success
 		})
+
 	d.exercise("needless-snapshot",
 		"the leader sends a snapshot although its log still has the entries",
 		ruleOfSending, "Which is the first entry that n2 is missing, and does n1 still have it?",
@@ -138,14 +146,17 @@ func testSnapshotRestart(d *harness) {
 		ruleOfIndexes,
 		"The log on disk starts at entry 3. Where are the earlier entries?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.View().Snapshot.Index > 0 })
+
 	d.exercise("restart-shifts-index", "indexes are shifted after a restart with a snapshot",
 		ruleOfIndexes,
 		"What is the index of the first entry on disk?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.logEndsWith(3, 2) })
+
 	d.exercise("restart-commit-too-low",
 		"commitIndex is lower than the snapshot's last index after a restart",
 		ruleOfCovered, "Which entries has the state machine already applied?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.hasCommitted(2) })
+
 	d.exercise("restart-loses-last-term",
 		"the term of the snapshot's last entry is lost after a restart", ruleOfIndexes,
 		"What does n1 compare prevLogTerm with?",
@@ -154,6 +165,7 @@ func testSnapshotRestart(d *harness) {
 			d.crash()
 			return d.entries(2, log{1, 2, 2}, 2, 2).Success && d.logEndsWith(3, 2)
 		})
+
 	d.exercise("disk-base-ignored", "the log on disk is assumed to start right after the snapshot",
 		"§7: the snapshot is written first, and the log is compacted afterward.",
 		"n1 crashed before it compacted its log. At which index does the log on disk start?",
@@ -171,6 +183,7 @@ func testInstall(d *harness) {
 	d.exercise("snapshot-not-installed", "the follower does not install a snapshot",
 		rule, "How does your code pass the snapshot's data to the simulator?",
 		func() bool { d.install(2, 5, 2); return d.indexOf(d.installed) == 5 })
+
 	for _, l := range []log{nil, {1, 1, 2, 2}} {
 		d.exercise("install-wrong-log-start",
 			"the log does not start right after an installed snapshot", rule,
@@ -181,18 +194,22 @@ func testInstall(d *harness) {
 				return d.first() == 6 && d.logEndsWith(5)
 			})
 	}
+
 	d.exercise("install-commit-too-low",
 		"commitIndex is lower than the last index of an installed snapshot",
 		ruleOfCovered, "Which entry would n1 apply next?",
 		func() bool { d.install(2, 5, 2); return d.hasCommitted(5) })
+
 	d.exercise("install-not-acked",
 		"the InstallSnapshot response is missing Done or has the wrong MatchIndex", ruleOfMatch,
 		"How does the leader learn which entries n1 has now?",
 		func() bool { a := d.install(2, 5, 2); return a.Done && a.MatchIndex == 5 })
+
 	d.exercise("install-keeps-timer", "InstallSnapshot does not reset the election timer",
 		"§7: each snapshot chunk shows that the leader is alive.",
 		"n1 receives nothing else during the transfer. What happens when its election timer fires?",
 		func() bool { d.entries(2, nil, 0, 0); d.install(2, 5, 2); return d.timerReset() })
+
 	d.exercise("winner-snapshot-ignored",
 		"the candidate ignores InstallSnapshot from the leader of its term",
 		"Figure 2, Candidates: on a message from the new leader, become a follower.",
@@ -212,6 +229,7 @@ func testInstallOverLog(d *harness) {
 			d.install(2, 2, 1)
 			return d.installed == 0 && d.hasCommitted(3)
 		})
+
 	d.exercise("duplicate-install-not-acked",
 		"a duplicate snapshot is not acknowledged as done", ruleOfMatch,
 		"The first response was lost. When will the leader stop sending the snapshot?",
@@ -220,6 +238,7 @@ func testInstallOverLog(d *harness) {
 			a := d.install(2, 5, 2)
 			return a.Done && a.MatchIndex == 5
 		})
+
 	d.exercise("install-drops-suffix",
 		"installing a snapshot discards the matching entries after it", rule,
 		"n1 has already acknowledged entry 3. What does the leader now assume?",
@@ -228,6 +247,7 @@ func testInstallOverLog(d *harness) {
 			d.install(2, 2, 1)
 			return d.logEndsWith(3, 2) && d.written.Last() == d.View().Last
 		})
+
 	d.exercise("matching-snapshot-ignored",
 		"a snapshot is ignored if the log already has its entries",
 		rule, "A snapshot contains only committed entries. What does n1 now know about entries 1 "+
@@ -237,10 +257,12 @@ func testInstallOverLog(d *harness) {
 			d.install(2, 2, 1)
 			return d.commit() == 2 && (d.installed == 0 || d.View().Snapshot.Index == d.installed)
 		})
+
 	d.exercise("install-acks-suffix",
 		"the InstallSnapshot response acknowledges entries after the snapshot",
 		ruleOfMatch, "Up to which index does n1 know that its log matches this leader's?",
 		func() bool { d.entries(1, log{1, 1, 1}, 0, 0); return d.install(2, 2, 1).MatchIndex == 2 })
+
 	d.exercise("install-keeps-conflict", "conflicting entries remain after a snapshot is installed",
 		rule,
 		"Can entry 3, of term 1, follow an entry of term 2?",
@@ -249,6 +271,7 @@ func testInstallOverLog(d *harness) {
 			d.install(2, 2, 2)
 			return d.last() == 2 && len(d.written.Entries) == 0
 		})
+
 	d.exercise("own-old-snapshot-kept",
 		"a server's own snapshot replaces a newer one from the leader",
 		"Figure 13: of two snapshots, discard the one with the smaller index.",
@@ -267,9 +290,11 @@ func testSnapshotSending(d *harness) {
 		"the leader does not send a snapshot to a follower that is far behind", ruleOfSending,
 		"Which entries does n3 need, and where are they? How far back can its nextIndex go?",
 		func() bool { lead(); p := peer{id: 3}; d.exchange(&p, 6); return len(p.log) >= 2 })
+
 	d.exercise("endless-snapshots", "the leader resends the snapshot forever", ruleOfNext,
 		"Which entries does n3 have once it has responded? What should its nextIndex be?",
 		func() bool { lead(); return d.reaches(peer{id: 3}) })
+
 	d.exercise("snapshot-off-by-one", "the choice between entries and a snapshot is off by one",
 		ruleOfSending,
 		"n3 needs entry 2, and n2 needs entry 3. Which of these does n1 still have in its log?",
@@ -277,10 +302,12 @@ func testSnapshotSending(d *harness) {
 			lead()
 			return d.reaches(peer{id: 3, log: log{1}}) && d.reaches(peer{id: 2, log: log{1, 1}})
 		})
+
 	d.exercise("installed-not-forwarded",
 		"the leader cannot send a snapshot that it received from an earlier leader",
 		ruleOfSending, "Which entries does n3 need, and where are they?",
 		func() bool { d.install(2, 5, 2); d.elect(); return d.reaches(peer{id: 3}) })
+
 	d.exercise("restored-not-forwarded",
 		"the leader cannot send a snapshot that it restored from disk", ruleOfSending,
 		"Which entries does n3 need, and where are they?",
@@ -290,6 +317,7 @@ func testSnapshotSending(d *harness) {
 			d.elect()
 			return d.reaches(peer{id: 3})
 		})
+
 	testSnapshotResponses(d, lead)
 }
 
@@ -305,6 +333,7 @@ func testSnapshotResponses(d *harness, lead func()) {
 		}
 		return p.respond(&sent)
 	}
+
 	d.exercise("snapshot-ack-covers-log",
 		"an InstallSnapshot response is treated as acknowledging the leader's whole log",
 		ruleOfMatch, "Which entries does the snapshot cover?",
@@ -314,6 +343,7 @@ func testSnapshotResponses(d *harness, lead func()) {
 			d.receive(3, 3, a)
 			return d.committed() <= max(2, a.MatchIndex)
 		})
+
 	d.exercise("ack-covers-later-snapshot",
 		"an InstallSnapshot response is treated as acknowledging a newer snapshot",
 		ruleOfMatch, "Which snapshot did n3 acknowledge, and what does n3 need next?",
@@ -326,6 +356,7 @@ func testSnapshotResponses(d *harness, lead func()) {
 			d.receive(3, 3, a)
 			return d.reaches(p)
 		})
+
 	d.exercise("late-snapshot-ack", "a delayed InstallSnapshot response decreases matchIndex",
 		ruleOfMatch, "Responses can be reordered. Has n3 already acknowledged the last entry?",
 		func() bool {

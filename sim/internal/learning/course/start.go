@@ -60,6 +60,7 @@ func expand(solution []byte, step int) (program string, todos []todo) {
 		}
 		b.WriteString(line)
 	}
+
 	depth, hidden := 0, 0 // hidden is the depth at which lines start being omitted, or 0
 	for line := range strings.Lines(string(solution)) {
 		m := stepMarker.FindStringSubmatch(strings.TrimRight(line, "\r\n"))
@@ -69,6 +70,7 @@ func expand(solution []byte, step int) (program string, todos []todo) {
 			}
 			continue
 		}
+
 		indent := m[1]
 		kind := m[2]
 		rest := m[4]

@@ -103,28 +103,37 @@ func Build(ctx context.Context, dir string) (*Lab, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	once, ok := built.Load(dir)
 	if !ok {
 		once, _ = built.LoadOrStore(dir, sync.OnceValues(func() (*Lab, error) {
-			ctx, cancel := context.WithTimeoutCause(ctx, buildTimeout, errTimeout)
-			defer cancel()
-			selected, unavailable := selectedGo(ctx, dir)
-			l, err := build(ctx, dir, selected)
-			if err == nil && unavailable != nil {
-				l.Warning = fallbackWarning(unavailable)
-				gobuild.Warn(l.Warning)
-			}
-			if _, failed := errors.AsType[*SourceError](err); !failed || ctx.Err() != nil {
-				return l, err
-			}
-			if unavailable != nil { // the source may be valid, so this is no SourceError
-				all := strings.ReplaceAll(err.Error(), "\n", "; ")
-				return l, fmt.Errorf("%w. The installed Go reports %s", unavailable, all)
-			}
-			return l, cmp.Or(cmp.Or(l, &Lab{selected: selected}).Control(ctx), err)
+			return buildAndDiagnose(ctx, dir)
 		}))
 	}
 	return once.(func() (*Lab, error))()
+}
+
+// buildAndDiagnose builds the solution in or below dir, within buildTimeout. If the build fails, it
+// determines whether the solution or the toolchain is at fault.
+func buildAndDiagnose(ctx context.Context, dir string) (*Lab, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, buildTimeout, errTimeout)
+	defer cancel()
+
+	selected, unavailable := selectedGo(ctx, dir)
+	l, err := build(ctx, dir, selected)
+	if err == nil && unavailable != nil {
+		l.Warning = fallbackWarning(unavailable)
+		gobuild.Warn(l.Warning)
+	}
+
+	if _, failed := errors.AsType[*SourceError](err); !failed || ctx.Err() != nil {
+		return l, err
+	}
+	if unavailable != nil { // the source may be valid, so this is no SourceError
+		all := strings.ReplaceAll(err.Error(), "\n", "; ")
+		return l, fmt.Errorf("%w. The installed Go reports %s", unavailable, all)
+	}
+	return l, cmp.Or(cmp.Or(l, &Lab{selected: selected}).Control(ctx), err)
 }
 
 // build compiles the solution in or below dir with at least the selected version of Go.
@@ -137,6 +146,7 @@ func build(ctx context.Context, dir, selected string) (*Lab, error) {
 		return nil, errors.New("want a .wasm file, or the directory of a solution of the MIT " +
 			"6.5840 Raft lab, with func Make")
 	}
+
 	work, err := os.MkdirTemp("", "sim-lab-")
 	if err != nil {
 		return nil, err
@@ -146,6 +156,7 @@ func build(ctx context.Context, dir, selected string) (*Lab, error) {
 	if err := b.prepareTools(selected); err != nil {
 		return nil, err
 	}
+
 	l := &Lab{selected: selected}
 	out, err := b.run(b.labprep, []string{"GOROOT=" + b.goroot}, raft, b.root)
 	if err == nil {
@@ -154,11 +165,13 @@ func build(ctx context.Context, dir, selected string) (*Lab, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	gobuild.AddModuleInputs(raft)
 	for _, name := range l.Files {
 		gobuild.AddInput(name)
 		gobuild.AddInput(filepath.Dir(name))
 	}
+
 	key, err := wasmbuild.TreeKey(os.DirFS(b.root), b.version+b.points)
 	if err != nil {
 		return nil, err
@@ -210,6 +223,7 @@ func (b *builder) prepareTools(selected string) error {
 	if err := gobuild.WriteFiles(b.root, moved); err != nil {
 		return err
 	}
+
 	b.env = gobuild.AtLeast(b.ctx, b.root, []string{
 		"GOWORK=off", "GO111MODULE=on", "CGO_ENABLED=0", "GOTMPDIR=" + b.work,
 		"GOFLAGS=" + gobuild.Flags + " -mod=mod -buildvcs=false",
@@ -220,6 +234,7 @@ func (b *builder) prepareTools(selected string) error {
 	}
 	b.version, b.goroot, _ = strings.Cut(env, "\n")
 	gorelease.Warn(b.version)
+
 	if b.labprep, err = wasmbuild.Tool(b.ctx, labprepDir, b.version); err != nil {
 		return err
 	}

@@ -31,6 +31,7 @@ func (f *file) callMethod(d *ast.FuncDecl) string {
 			extra = append(extra, name)
 		}
 	}
+
 	types := f.typesOf(d.Type.Results)
 	for _, typ := range types {
 		switch typ {
@@ -42,13 +43,16 @@ func (f *file) callMethod(d *ast.FuncDecl) string {
 			results = append(results, "*new("+typ+")")
 		}
 	}
+
 	bools := len(types) - len(slices.DeleteFunc(slices.Clone(types), func(typ string) bool {
 		return typ == "bool"
 	}))
-	if method == nil || len(values) < 2 || bools > 1 ||
-		bools == 0 && !slices.Contains(types, "error") {
+	hasParameters := method != nil && len(values) >= 2
+	reportsSuccess := bools == 1 || bools == 0 && slices.Contains(types, "error")
+	if !hasParameters || !reportsSuccess {
 		return ""
 	}
+
 	return fmt.Sprintf("//line sim__labrpc.go:1\nfunc (e *ClientEnd) %s(%s) (%s) {\n"+
 		"ok := sim__.Call(e, %s)\nreturn %s\n}\n", d.Name.Name, strings.Join(parameters, ", "),
 		strings.Join(types, ", "), strings.Join(slices.Concat(method, values, extra), ", "),

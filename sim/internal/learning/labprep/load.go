@@ -47,11 +47,14 @@ var moduleDirective = regexp.MustCompile(`(?m)^\s*module\s+"?([^\s"]+)`)
 
 func newLoader(dir string) *loader {
 	l := &loader{root: filepath.Dir(dir)}
-	for d, up := dir, 0; up < 4; d, up = filepath.Dir(d), up+1 {
+	d := dir
+	for range 4 {
 		if text, err := os.ReadFile(filepath.Join(d, "go.mod")); err == nil {
-			l.root, l.goMod = d, string(text)
+			l.root = d
+			l.goMod = string(text)
 			break
 		}
+		d = filepath.Dir(d)
 	}
 	if m := moduleDirective.FindStringSubmatch(l.goMod); m != nil {
 		l.module = m[1]
@@ -65,14 +68,17 @@ func (l *loader) loadAll(dir string) (*pkg, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	raft.constructor = raft.findConstructor()
 	if raft.constructor == "" {
 		return nil, fmt.Errorf("%s: want the lab's func Make(peers, me, persister, applyCh)", dir)
 	}
 	raft.pruneTester()
 	raft.files[0].suffix += "var Sim__Make = " + raft.constructor + "\n"
+
 	// The tester package comes last, because what remains of it depends on the others.
-	for done := map[*pkg]bool{}; len(done) < len(l.packages); {
+	done := map[*pkg]bool{}
+	for len(done) < len(l.packages) {
 		i := slices.IndexFunc(l.packages, func(p *pkg) bool { return !done[p] && !p.isTester() })
 		if i < 0 {
 			i = slices.IndexFunc(l.packages, func(p *pkg) bool { return !done[p] })
@@ -83,6 +89,7 @@ func (l *loader) loadAll(dir string) (*pkg, error) {
 			return nil, err
 		}
 	}
+
 	if !slices.ContainsFunc(l.packages, func(p *pkg) bool { return p.declares("Persister") }) {
 		f, _ := parse("persister.go", "package "+raft.name+"\n"+persisterStub)
 		raft.files = append(raft.files, f)
@@ -103,6 +110,7 @@ func (l *loader) load(dir, stub string) (*pkg, error) {
 			return other, nil
 		}
 	}
+
 	collides := func(other *pkg) bool { return strings.EqualFold(other.path, p.path) }
 	if slices.ContainsFunc(l.packages, collides) {
 		p.path += "_" + strconv.Itoa(len(l.packages))
@@ -111,6 +119,7 @@ func (l *loader) load(dir, stub string) (*pkg, error) {
 	if len(l.packages) > packagesMax {
 		return nil, fmt.Errorf("the solution imports more than %d packages", packagesMax)
 	}
+
 	if dir == "" {
 		f, _ := parse("stub.go", stubs[stub])
 		p.files = []*file{f}
@@ -131,6 +140,7 @@ func (l *loader) loadImports(p *pkg) error {
 			if f.isRemoved(spec) {
 				continue
 			}
+
 			dir, stub := l.resolve(p, name)
 			first, _, _ := strings.Cut(name, "/")
 			switch {

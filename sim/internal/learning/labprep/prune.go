@@ -140,7 +140,9 @@ func prune(files []*file, used map[string]bool) {
 	for _, name := range api {
 		used[name] = true
 	}
-	kept, isUsed := map[ast.Decl]bool{}, func(name string) bool { return used[name] }
+
+	kept := map[ast.Decl]bool{}
+	isUsed := func(name string) bool { return used[name] }
 	for before := -1; before != len(kept); {
 		before = len(kept)
 		for _, f := range files {
@@ -152,6 +154,7 @@ func prune(files []*file, used map[string]bool) {
 			}
 		}
 	}
+
 	for _, f := range files {
 		local := map[string]bool{}
 		for _, d := range f.syntax.Decls {

@@ -43,6 +43,7 @@ func (f *file) replaceSystemCalls() {
 			return false
 		}
 		f.replaceOutputPaths(n)
+
 		s, _ := n.(*ast.SelectorExpr)
 		if s == nil {
 			return true
@@ -61,6 +62,7 @@ func (f *file) replaceSystemCalls() {
 		}
 		return true
 	})
+
 	for _, spec := range f.syntax.Imports {
 		used, seen := isUsed[spec.Path.Value]
 		isProfiler := importName(spec) == "_" && spec.Path.Value == `"net/http/pprof"`

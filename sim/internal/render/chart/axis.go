@@ -130,23 +130,19 @@ func tickLabel(t, step, end vtime.Duration) string {
 	if t == 0 {
 		return "0"
 	}
-	unit := vtime.Nanosecond
-	name := "ns"
+
+	unit, name := vtime.Nanosecond, "ns"
 	switch {
 	case step >= hour:
 		unit, name = hour, "h"
 	case step >= vtime.Minute:
-		unit = vtime.Minute
-		name = "min"
+		unit, name = vtime.Minute, "min"
 	case end >= vtime.Second:
-		unit = vtime.Second
-		name = "s"
+		unit, name = vtime.Second, "s"
 	case end >= vtime.Millisecond:
-		unit = vtime.Millisecond
-		name = "ms"
+		unit, name = vtime.Millisecond, "ms"
 	case end >= vtime.Microsecond:
-		unit = vtime.Microsecond
-		name = "µs"
+		unit, name = vtime.Microsecond, "µs"
 	}
 	return text.Decimal(int64(t), int64(unit), 3, true) + name
 }

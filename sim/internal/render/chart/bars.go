@@ -20,13 +20,16 @@ func (p *plot) bar(name string, setting *Setting, s scale, top coord) {
 	class := "cf-ink"
 	opacity := 45
 	if setting.Chosen {
-		class, opacity = "cf-ink c-head", 99
+		class = "cf-ink c-head"
+		opacity = 99
 	}
 	if !setting.Acceptable {
 		value = setting.Verdict
 	}
+
 	width := pictureWidth - maxTextWidth(value, layouts[1].charWidth) - 200
 	p.fittedText(class, 0, top+210, width, name)
+
 	bottom := top + barRow - 90
 	if !setting.Acceptable {
 		color, _ := setting.symbol()
@@ -34,6 +37,7 @@ func (p *plot) bar(name string, setting *Setting, s scale, top coord) {
 		p.path("cs-line", hLine(bottom-65, 0, pictureWidth))
 		return
 	}
+
 	p.text(class+" c-end", pictureWidth, top+210, value)
 	p.rectangle("cf-answered", 0, bottom-130, max(s.at(setting.Mean), 10), bottom, opacity)
 	if setting.High > setting.Low {

@@ -71,12 +71,14 @@ func (c *Comparison) SVG() []byte {
 	default:
 		p.drawBars()
 	}
+
 	height := p.height
 	colors := []paletteColor(nil)
 	if c.Below != nil {
 		height = p.height + chartGap + c.Below.height()
 		colors = curveColors
 	}
+
 	d := newDrawingWithRole("group", "study", c.Title, c.describe(), height, colors)
 	d.WriteString("<style>\n" + comparisonStyle + "</style>\n")
 	d.heading(c.Title, c.legend())

@@ -73,12 +73,14 @@ func (c *Curves) draw(d *drawing) {
 			}
 		}
 	}
+
 	d.heading(c.Title, legend)
 	y, ticks := logAxis(shortest, longest, curvesBottom, frameTop)
 	d.yAxis(y, ticks)
 	x, ticks := (&Comparison{Divisor: 1000}).valueAxis(0, most+most/20, frameLeft, frameRight, 6)
 	d.xAxis(x, ticks, curvesBottom)
 	d.text("cf-quiet c-mid", (frameLeft+frameRight)/2, curvesBottom+460, "throughput in ops/s")
+
 	for i := range c.Curves {
 		c.Curves[i].draw(d, i, x, y)
 	}
@@ -91,16 +93,19 @@ func (c *Curves) draw(d *drawing) {
 func (c *Curve) draw(d *drawing, i int, x, y scale) {
 	color := curveColors[i%len(curveColors)].name
 	dash := 3 * (i / len(curveColors))
+
 	var line polyline
 	for _, p := range c.Points {
 		line.to(x.at(p.Throughput), y.atLog(p.Latency))
 	}
-	if row := curvesKeyTop + curvesKeyRow*coord(i); c.Name != "" {
+	if c.Name != "" {
+		row := curvesKeyTop + curvesKeyRow*coord(i)
 		line.data.WriteString(hLine(row-40, frameLeft, frameLeft+300))
 		d.fittedText("cf-ink", frameLeft+380, row, frameRight-frameLeft-380, c.Name)
 	}
 	fmt.Fprintf(d, `<path class="cs-%s c-thick" stroke-dasharray="%d" d="%s"/>`+"\n", color, dash,
 		line.data.String())
+
 	for _, p := range c.Points {
 		fill := color
 		if p.IsFlawed {

@@ -19,6 +19,7 @@ func (p *plot) drawGrids() {
 	}
 	left = min(left, heatLabelsMax) + 100
 	names := newLabels(right.Values, left, pictureWidth)
+
 	perGrid := len(down.Values) * len(right.Values)
 	top := frameTop - 100
 	head := coord(300)
@@ -27,6 +28,7 @@ func (p *plot) drawGrids() {
 	}
 	gridHeight := head + heatRow*coord(len(down.Values)) + names.height() + 200
 	p.height = top + gridHeight*coord(len(p.Settings)/perGrid)
+
 	for first := 0; first < len(p.Settings); first += perGrid {
 		if len(p.Keys) > 2 {
 			p.fittedText("cf-ink c-head", 0, top+200, pictureWidth, p.gridTitle(first/perGrid))
@@ -87,23 +89,15 @@ func (p *plot) cell(setting *Setting, left, top, right, bottom coord) {
 		p.text(class+" c-mid", x, y, sign)
 		return
 	}
-	low := int64(0)
-	high := int64(0)
-	for i := range p.Settings {
-		if s := &p.Settings[i]; s.Acceptable {
-			if high == 0 {
-				low = s.Mean
-			}
-			low = min(low, s.Mean)
-			high = max(high, s.Mean)
-		}
-	}
+
+	low, high := p.rangeOfMeans()
 	opacity := faintest
 	if high > low {
 		share := text.MulDiv(uint64(setting.Mean-low), strongest-faintest, uint64(high-low))
 		opacity += int(share)
 	}
 	p.rectangle("cf-answered", left, top, right, bottom, opacity)
+
 	class := "cf-ink c-mid"
 	if setting.Chosen {
 		class += " c-head"
@@ -114,4 +108,18 @@ func (p *plot) cell(setting *Setting, left, top, right, bottom coord) {
 			p.text(class+" "+w.class, x, y, setting.Brief)
 		}
 	}
+}
+
+// rangeOfMeans returns the lowest and highest mean of the acceptable settings.
+func (p *plot) rangeOfMeans() (low, high int64) {
+	for i := range p.Settings {
+		if s := &p.Settings[i]; s.Acceptable {
+			if high == 0 {
+				low = s.Mean
+			}
+			low = min(low, s.Mean)
+			high = max(high, s.Mean)
+		}
+	}
+	return low, high
 }

@@ -71,7 +71,8 @@ func (r *requests) observe(rec *record.Record) {
 		return
 	}
 	delete(r.open, name)
-	req.took, req.outcome = rec.At.Sub(req.due), outcomeOf(rec.Outcome)
+	req.took = rec.At.Sub(req.due)
+	req.outcome = outcomeOf(rec.Outcome)
 	r.returned = append(r.returned, req)
 }
 

@@ -39,6 +39,7 @@ func writePerfetto(w io.Writer, run *Run) error {
 	p.events.nameProcess(clientProcess, "clients")
 	p.vocab = run.vocab()
 	p.state.BlackBox = p.vocab.Level.IsBlackBox()
+
 	steps := stepBuilder{emit: p.write, vocab: p.vocab, part: run.Part, before: p.state.Observe}
 	gap := func(g trace.Gap) {
 		steps.flush()
@@ -48,6 +49,7 @@ func writePerfetto(w io.Writer, run *Run) error {
 		return err
 	}
 	steps.flush()
+
 	p.closeSpans(pick(run.Part.To == 0, "the run has ended", "the rest is omitted"))
 	for id := range p.servers {
 		if line := &p.servers[id]; line.role != "" {

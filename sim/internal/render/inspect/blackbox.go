@@ -27,7 +27,8 @@ func (v *Server) addBlackBox(s *server.Server, vocab *vocabulary.Vocabulary) {
 		return
 	}
 	if vocab.Level.HasRoles() {
-		v.Role, v.Term = s.Role().String(), uint64(s.Term())
+		v.Role = s.Role().String()
+		v.Term = uint64(s.Term())
 	}
 	v.Applied = uint64(s.Applied())
 	if calls, syncing := s.DelayedCalls(); syncing {
@@ -55,19 +56,23 @@ func (s *State) writeBlackBoxes(p *printer) {
 		}
 		return all
 	}
+
 	rows := [][]string{row("servers", map[string]string{
 		"state": "state", "role": "role", "term": vocab.Term, "applied": "applied",
 	})}
 	for _, v := range s.present() {
 		cells := map[string]string{"state": v.State, "role": vocab.DisplayName(v.Role)}
 		if v.isUp() {
-			cells["term"], cells["applied"] = decimal(v.Term), decimal(v.Applied)
+			cells["term"] = decimal(v.Term)
+			cells["applied"] = decimal(v.Applied)
 		}
 		rows = append(rows, row("  "+v.Name.String(), cells))
 	}
+
 	p.line("")
 	p.records(vocab.Layout.Align, rows)
 	p.wrap("  ", "("+vocab.Layout.Caption+")")
+
 	p.line("")
 	p.line("files")
 	for _, v := range s.present() {

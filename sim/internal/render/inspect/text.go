@@ -236,6 +236,7 @@ func (s *State) writeTimers(p *printer) {
 	if len(timers) == 0 {
 		return
 	}
+
 	slices.SortStableFunc(timers, func(a, b timer) int { return cmp.Compare(a.due, b.due) })
 	var parts []string
 	for i, t := range timers {
@@ -245,6 +246,7 @@ func (s *State) writeTimers(p *printer) {
 		}
 		parts = append(parts, t.text)
 	}
+
 	p.line("")
 	p.list("timers  ", parts, ", ")
 }

@@ -59,6 +59,7 @@ func (s *State) variantsAt(
 			inSnapshot = inSnapshot.With(id)
 			continue
 		}
+
 		e := log.entry(i)
 		r := findOrAppend(&variants, entryVariant{entry: e},
 			func(r entryVariant) bool { return r.entry == e })
@@ -68,11 +69,13 @@ func (s *State) variantsAt(
 			r.volatile = r.volatile.With(id)
 		}
 	}
+
 	for at := range variants {
 		if r := &variants[at]; (r.durable|r.volatile)&knowsCommitted != 0 {
 			r.durable |= inSnapshot
 		}
 	}
+
 	slices.SortStableFunc(variants, func(a, b entryVariant) int {
 		return cmp.Compare(a.entry.Term, b.entry.Term)
 	})

@@ -25,17 +25,20 @@ func (d *Difference) Sentence(first, second string) string {
 	if d.FirstEnds || d.SecondEnds {
 		return d.endSentence(first, second)
 	}
+
 	differs := fmt.Sprintf("first difference in event %d at %s, %s: ", d.Event,
 		d.Origin.Moment(d.At), which)
 	if d.Unsteady {
 		return fmt.Sprintf("%s%s in %s; %s diverged when it was replayed",
 			differs, d.summarize(&d.Second[0]), second, first)
 	}
+
 	one := d.summarize(&d.First[0])
 	other := d.summarize(&d.Second[0])
 	if one != other {
 		return differs + one + " / " + other
 	}
+
 	var fields []string
 	for _, f := range d.Fields {
 		fields = append(fields, fmt.Sprintf("%s %s / %s", d.fieldName(f.Name), f.First, f.Second))

@@ -23,8 +23,8 @@ func (s *Printer) printMargin() {
 	if !m.stale || s.options.Origin != nil || s.cluster.BlackBox {
 		return
 	}
+
 	now, soon := s.cluster.Margin()
-	why := ""
 	switch {
 	case now == soon:
 		m.lagSince = 0
@@ -32,6 +32,8 @@ func (s *Printer) printMargin() {
 		m.lagSince = s.now + 1
 	}
 	m.stale = m.lagSince != 0 && s.now+1 < m.lagSince.Add(s.options.LagGrace)
+
+	why := ""
 	deaf := s.cluster.DeafLeader()
 	switch {
 	case m.stale:
@@ -43,6 +45,7 @@ func (s *Printer) printMargin() {
 		why = " until " + names(s.cluster.Lagging()) + pick(s.cluster.Lagging().Len() == 1,
 			" catches up", " catch up")
 	}
+
 	before := m.tolerated
 	known := m.known
 	m.tolerated = now
@@ -50,6 +53,7 @@ func (s *Printer) printMargin() {
 	if !known || now == before || min(now, before) > 0 {
 		return
 	}
+
 	switch {
 	case now < 0 && s.cluster.Stalled():
 		s.print(clusterRow("",

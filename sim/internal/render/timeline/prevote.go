@@ -68,16 +68,19 @@ func (s *Printer) printPreVotes(c *step, server *serverView) {
 		s.attempts.preVotes[c.server] = c.before.Votes
 		s.noteAttempt(c.server)
 	}
+
 	if first := c.termReports &^ server.reportsTo; first != 0 && s.options.Protocol == "" {
 		server.reportsTo |= first
 		s.printServer(c.server, s.sprintf("reports %v to %s; later reports are omitted",
 			server.Term, names(first)))
 	}
+
 	asked := &c.delivered
-	if c.preVoteReply.Kind == 0 || c.preVoteReply.Success || asked.Message != raft.PreVote ||
-		s.isLarge() {
+	rejects := c.preVoteReply.Kind != 0 && !c.preVoteReply.Success && asked.Message == raft.PreVote
+	if !rejects || s.isLarge() {
 		return
 	}
+
 	response := reaction{
 		to: raft.PreVote, peer: asked.Server, term: asked.Term, lost: c.preVoteReply.lost != "",
 	}

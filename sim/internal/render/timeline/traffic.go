@@ -109,7 +109,8 @@ func (all *tallies) add(name string, bytes uint32) {
 		*all = append(*all, tally{name: name})
 	}
 	t := &(*all)[find()]
-	t.count, t.bytes = t.count+1, t.bytes+uint64(bytes)
+	t.count++
+	t.bytes += uint64(bytes)
 }
 
 // text lists the tallies, with infix between each count and its name.

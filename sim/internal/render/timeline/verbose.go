@@ -63,6 +63,7 @@ func formatRecord(r *record.Record, vocab *vocabulary.Vocabulary) (string, style
 	kind := r.Kind.String()
 	b.WriteString(kind)
 	b.WriteString(strings.Repeat(" ", max(0, kindWidth-len(kind))))
+
 	for _, f := range trace.Fields(r)[columnFields:] {
 		value := valueIn(vocab, r, f.Name, f.String())
 		name := fieldNameIn(vocab, r, f.Name)
@@ -75,6 +76,7 @@ func formatRecord(r *record.Record, vocab *vocabulary.Vocabulary) (string, style
 			}
 			value = `"` + text.TruncateASCII(value, limit) + `"`
 		}
+
 		b.WriteString(" ")
 		from := b.Len()
 		b.WriteString(name + "=" + value)

@@ -54,7 +54,10 @@ func (e *Engine) Read(logs []Log, events io.Writer) LogReport {
 func (e *Engine) events(to io.Writer) json.RawMessage {
 	all := records.New(e.incident)
 	var events, count uint64
-	all.Play(func(r *record.Record) { events, count = r.Event, count+1 })
+	all.Play(func(r *record.Record) {
+		events = r.Event
+		count++
+	})
 	var timeline bytes.Buffer
 	v := view.OfLogs(all.Header(), 0, events, count, to, &timeline)
 	all.Play(v.Observe)

@@ -25,15 +25,17 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 	if err != nil || s.Cluster.ByHand.After != 0 {
 		return ""
 	}
-	format := func(c *shrink.Case) string { return string(c.TOML(s.Name+" with seed "+seed, 80)) }
 	first := e.lab.Convict(s.Scenario, number, s.Cluster.MaxEvents)
 	if first.Violation == nil {
 		return ""
 	}
+
+	format := func(c *shrink.Case) string { return string(c.TOML(s.Name+" with seed "+seed, 80)) }
 	original := sizeOf(s.Scenario, text, first.Violation.Event)
 	isSmaller := func(c *shrink.Case) bool {
 		return sizeOf(c.Scenario, format(c), c.Violation.Event).isSmallerThan(original)
 	}
+
 	runs := 0
 	found, fails := shrink.Shrink(s.Scenario, number, shrink.Options{
 		Events: shrinkEvents,
@@ -50,6 +52,7 @@ func (e *Engine) Shrink(name, text, seed string, progress func(runs int, smalles
 			}
 		},
 	})
+
 	switch {
 	case fails && isSmaller(&found):
 		return format(&found)
