@@ -49,13 +49,15 @@ func (r *Report) JSON() []byte {
 		Scenario: r.measured.Scenario.Name, Failover: int64(r.Rates.Failover),
 		Unapplied: r.measured.Unapplied.OrNil(), Assumptions: r.assumptions(),
 	}
-	if best := r.best(); r.recommends() {
+	best := r.best()
+	if r.recommends() {
 		j.Status = "answered"
 		j.Take = &best
 	}
-	if ns := int64(r.Rates.Transfer); r.Rates.Graceful {
-		j.Transfer = &ns
+	if r.Rates.Graceful {
+		j.Transfer = new(int64(r.Rates.Transfer))
 	}
+
 	for i := range r.rows {
 		d := &r.rows[i]
 		layout := jsonLayout{
@@ -71,6 +73,7 @@ func (r *Report) JSON() []byte {
 		}
 		j.Layouts = append(j.Layouts, layout)
 	}
+
 	return text.JSON(j)
 }
 

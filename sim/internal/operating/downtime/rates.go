@@ -117,7 +117,8 @@ func ParseInterval(s string) (i Interval, err error) {
 	if !both {
 		return i, fmt.Errorf("missing / in %q; %s", s, syntaxHint)
 	}
-	if i.Every, err = parseDuration(every); err == nil {
+	i.Every, err = parseDuration(every)
+	if err == nil {
 		i.Lasts, err = parseDuration(lasts)
 	}
 	if err == nil && i.Lasts >= i.Every {
@@ -144,6 +145,7 @@ func parseDuration(s string) (vtime.Duration, error) {
 				fmt.Errorf("unknown unit in %q; want years, months, weeks, days, h, min, or s",
 					s)
 		}
+
 		n, _ := new(big.Rat).SetString(parts[1]) // termPattern matches only valid numbers
 		total.Add(total, times(n, big.NewRat(int64(unit), 1)))
 		rest = rest[len(parts[0]):]
@@ -151,6 +153,7 @@ func parseDuration(s string) (vtime.Duration, error) {
 			break
 		}
 	}
+
 	if total.Cmp(big.NewRat(int64(vtime.Second), 1)) < 0 ||
 		total.Cmp(big.NewRat(int64(maxDuration), 1)) > 0 {
 		return 0, fmt.Errorf("duration %q is out of range; want 1s to 100years", s)

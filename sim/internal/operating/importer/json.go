@@ -67,13 +67,15 @@ func (c *Cluster) JSON(servers int, file []byte, set []toml.Assignment) []byte {
 		Warnings: append([]string{}, slices.Concat(c.caveats, c.warnings)...),
 		Scenario: string(file),
 	}
-	if outage := int64(c.Outage); outage > 0 && !c.onlyOne {
-		r.Unavailable = &outage
+	if c.Outage > 0 && !c.onlyOne {
+		r.Unavailable = new(int64(c.Outage))
 	}
+
 	for i, f := range c.files {
 		r.Files = append(r.Files,
 			jsonFile{f.Name, string(c.reader.Files[i].Format), c.reader.Matched[i]})
 	}
+
 	for _, s := range c.settings(set) {
 		if s.Table == "[raft]" {
 			if unquoted, err := strconv.Unquote(s.Value); err == nil {
@@ -82,6 +84,7 @@ func (c *Cluster) JSON(servers int, file []byte, set []toml.Assignment) []byte {
 			r.Settings = append(r.Settings, jsonSetting{s.Path(), s.Value, s.Comment})
 		}
 	}
+
 	for _, a := range c.openAssumptions(set) {
 		r.NodesAssumed = r.NodesAssumed || a.key == "num_nodes"
 		r.Assumptions = append(r.Assumptions, jsonAssumption{a.key, a.value, a.reason})

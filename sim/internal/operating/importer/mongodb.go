@@ -123,7 +123,9 @@ func (c *conversion) replicaSet() (members []member, list source.Setting) {
 				c.rejectCluster("found several replica sets; import one at a time")
 				return nil, list
 			}
-			id, list, members = next, d.Setting(n), nil
+			id = next
+			list = d.Setting(n)
+			members = nil
 			list.Key = "members"
 			for _, item := range n.Children {
 				members = append(members, c.memberOf(&d, item))
@@ -175,6 +177,7 @@ func (c *conversion) setPriorities(members []member) {
 	}
 	slices.Sort(order)
 	order = slices.Compact(order)
+
 	var voters, arbiters, passive int
 	for i, m := range members {
 		if m.votes.number() == 0 {
@@ -192,6 +195,7 @@ func (c *conversion) setPriorities(members []member) {
 			passive++
 		}
 	}
+
 	if voters == 0 {
 		c.reject(members[0].votes, "want at least one voting member")
 	}

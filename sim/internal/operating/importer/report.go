@@ -121,6 +121,7 @@ func (c *Cluster) openAssumptions(set []toml.Assignment) []assumption {
 		all = append(all, assumption{"version", c.newestVersion,
 			"The version is " + c.newestVersion + " or later."})
 	}
+
 	clients := "Clients time out after " + assumedClientTimeout + " and retry."
 	if c.blockedFor > 0 {
 		clients += " Without a timeout, a write that a follower forwarded to the crashed leader " +
@@ -133,6 +134,7 @@ func (c *Cluster) openAssumptions(set []toml.Assignment) []assumption {
 		assumption{reason: "The leader crashes without a graceful shutdown and stays down " +
 			"during the failover. The load is 50 requests per second. About every 2s, a server " +
 			"pauses for 10ms to 400ms; the scenario omits these pauses."})
+
 	return slices.DeleteFunc(all, func(open assumption) bool {
 		return slices.ContainsFunc(set, func(a toml.Assignment) bool { return a.Key == open.key })
 	})

@@ -78,11 +78,13 @@ func Resize(plan *scenario.Scenario, n int) (set []string, err error) {
 	if n == was {
 		return nil, nil
 	}
+
 	errSize := fmt.Errorf("the plan %s requires %s, but the cluster has %d; add -set "+
 		"num_nodes=%d, or edit a copy of the plan", s.Name, text.Count(was, "server"), n, was)
 	if len(s.Cluster.Network.Places) > 0 {
 		return nil, errSize
 	}
+
 	lacking := raft.Servers(was) &^ raft.Servers(n)
 	faults := s.Cluster.Faults
 	s.Cluster.Faults = nil
@@ -100,6 +102,7 @@ func Resize(plan *scenario.Scenario, n int) (set []string, err error) {
 			passTrigger(f, faults)
 		}
 	}
+
 	if len(s.Cluster.Faults) == len(faults) {
 		return nil, nil
 	}

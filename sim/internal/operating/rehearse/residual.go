@@ -38,6 +38,7 @@ func (r *Rehearsal) test(c *remedy, worst trial, o campaign.Options) (bool, erro
 			return helps
 		},
 	})
+
 	if err != nil || !helps {
 		return false, err
 	}
@@ -86,6 +87,7 @@ func (r *Rehearsal) measure(
 			}
 		}
 	}
+
 	done := 0
 	err := campaign.Run(new(campaign.Lines), o, campaign.Work[outcome]{
 		To: uint64(len(runs)),
@@ -107,6 +109,7 @@ func (r *Rehearsal) measure(
 			return true
 		},
 	})
+
 	r.incomplete = r.incomplete || done < len(runs)
 	return done == len(runs) && c.residual.run != nil, err
 }
@@ -161,6 +164,7 @@ func (r *Rehearsal) selfContained(step int, all []faultRun) fault.Fault {
 	if was.at == vtime.Never {
 		return f
 	}
+
 	if f.AtWithin.Kind != 0 {
 		f.At = was.at
 		f.AtWithin = random.Distribution{}
@@ -169,6 +173,7 @@ func (r *Rehearsal) selfContained(step int, all []faultRun) fault.Fault {
 		f.For = was.end.Sub(was.applied)
 		f.ForWithin = random.Distribution{}
 	}
+
 	for i := range all {
 		other := &r.plan.Cluster.Faults[i]
 		if !isRecovery(other) {

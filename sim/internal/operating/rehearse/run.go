@@ -46,15 +46,17 @@ func (r *Rehearsal) Run(seeds campaign.Seeds, o campaign.Options) error {
 		seeds = r.defaultSeeds()
 	}
 	r.seeds = seeds
+
 	unstoppable := campaign.Options{Workers: o.Workers, OnRun: o.OnRun}
 	if err := r.surveyAll(unstoppable); err != nil {
 		return err
 	}
 	r.sortSteps()
 	r.addTrials()
+
 	for ; r.tried < len(r.surveys); r.tried++ {
 		outcomes := []outcome{}
-		err := error(nil)
+		var err error
 		if r.tried == 0 {
 			outcomes, err = r.runSeed(0, min(minTrials, len(r.trials)), unstoppable)
 		}
@@ -66,6 +68,7 @@ func (r *Rehearsal) Run(seeds campaign.Seeds, o campaign.Options) error {
 		if err != nil {
 			return err
 		}
+
 		r.incomplete = r.incomplete || len(outcomes) < len(r.trials)
 		isDiscarded := r.incomplete && r.tried > 0
 		for i, result := range outcomes {
@@ -77,6 +80,7 @@ func (r *Rehearsal) Run(seeds campaign.Seeds, o campaign.Options) error {
 			break
 		}
 	}
+
 	r.addSurveyFailure()
 	return nil
 }

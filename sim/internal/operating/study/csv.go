@@ -31,6 +31,7 @@ func (r *Report) WriteCSV(w io.Writer, _ TextOptions) error {
 		head = append(head, allMetrics[i].column())
 	}
 	c.Write(head)
+
 	for i, row := range r.runs {
 		for cell, result := range row {
 			if result.Status == "" {
@@ -47,6 +48,7 @@ func (r *Report) WriteCSV(w io.Writer, _ TextOptions) error {
 			c.Write(line)
 		}
 	}
+
 	c.Flush()
 	return c.Error()
 }

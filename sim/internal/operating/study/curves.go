@@ -86,6 +86,7 @@ func (r *Report) curve(first, load int, latency *Metric) (c chart.Curve) {
 		}
 	}
 	c.Name = text.Line(joinValues(others))
+
 	throughput, _ := MetricNamed("throughput")
 	done, _ := MetricNamed("answered")
 	labels := abbreviate(r.Axes[load].Values)

@@ -69,11 +69,13 @@ func (r *Report) timeoutWarning() string {
 	if shortest, _ := choice.Scenario.Cluster.Server.ElectionTimeout.Bounds(); shortest == 0 {
 		return "" // Plan.Parse could not parse the scenario
 	}
+
 	var ranges []string
 	for i := range systems {
 		s := &systems[i]
 		least, ok := s.accepts(choice)
-		if ok || r.System != "" && !slices.Contains(strings.Split(s.name, " and "), r.System) {
+		applies := r.System == "" || slices.Contains(strings.Split(s.name, " and "), r.System)
+		if ok || !applies {
 			continue
 		}
 		ranges = append(ranges,
@@ -82,6 +84,7 @@ func (r *Report) timeoutWarning() string {
 			ranges[len(ranges)-1] += fmt.Sprintf(" (best setting in that range: %s)", r.label(best))
 		}
 	}
+
 	if len(ranges) == 0 {
 		return ""
 	}

@@ -74,7 +74,8 @@ func imageOf(p Program, values *syntax.Node, o origin) *Setting {
 		tag = values.Get("imageTag")
 	}
 	if tag.Text() != "" {
-		image.Value, image.Position = image.Value+":"+tag.Value, o.at(tag.Line)
+		image.Value += ":" + tag.Value
+		image.Position = o.at(tag.Line)
 	}
 	return &image
 }

@@ -38,6 +38,7 @@ func (r *Reader) readJSONPatch(root *syntax.Node, o origin) {
 		isTalos := strings.HasPrefix(target, "/cluster/") || strings.HasPrefix(target, "/machine/")
 		setsFlags := strings.HasPrefix(target, flags) || strings.HasPrefix(flags, target)
 		value := operation.Get("value")
+
 		switch {
 		case op == "test", isTalos && !setsFlags:
 		case !isTalos || value == nil:

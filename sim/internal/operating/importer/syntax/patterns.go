@@ -12,7 +12,8 @@ var unitKey = regexp.MustCompile(
 // for EnvironmentFile, and the command of each ExecStart.
 func parseUnit(src string) ([]Command, *Error) {
 	var script strings.Builder
-	continued, keep := false, false
+	continued := false
+	keep := false
 	for line := range strings.Lines(src) {
 		line = strings.TrimRight(line, " \t\n")
 		if start := strings.TrimSpace(line); start != "" && (start[0] == '#' || start[0] == ';') {
@@ -22,6 +23,7 @@ func parseUnit(src string) ([]Command, *Error) {
 			script.WriteString("\n")
 			continue
 		}
+
 		if !continued {
 			m := unitKey.FindStringSubmatch(line)
 			keep = m != nil
@@ -30,6 +32,7 @@ func parseUnit(src string) ([]Command, *Error) {
 				line = verb + " " + line[len(m[0]):]
 			}
 		}
+
 		continued = strings.HasSuffix(line, `\`)
 		if keep {
 			script.WriteString(line)
@@ -119,6 +122,7 @@ func parseObject(src string, line int) []*Node {
 		return strings.Repeat("\n", strings.Count(s, "\n")) + " "
 	})
 	documents, _ := parseYAML(src)
+
 	var shift func(n *Node)
 	shift = func(n *Node) {
 		n.Line += line - 1

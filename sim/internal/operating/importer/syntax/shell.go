@@ -35,7 +35,9 @@ func SplitCommands(src string) ([]Command, *Error) {
 			s.at += len(rest) - len(skipLine(rest))
 		case c == '<' && hereDocument.MatchString(rest):
 			m := hereDocument.FindStringSubmatch(rest)
-			s.at, s.delimiter, s.reader = s.at+len(m[0]), m[1], len(s.commands)
+			s.at += len(m[0])
+			s.delimiter = m[1]
+			s.reader = len(s.commands)
 		case strings.HasPrefix(rest, "&&"), strings.HasPrefix(rest, "||"):
 			s.endCommand()
 			s.at += 2
@@ -52,6 +54,7 @@ func SplitCommands(src string) ([]Command, *Error) {
 			}
 		}
 	}
+
 	s.endCommand()
 	return s.commands, nil
 }
@@ -145,6 +148,7 @@ func tokenLength(s string, depth int) int {
 	case s[0] != '"' && s[0] != '\'' && s[0] != '`':
 		return 1
 	}
+
 	for i := opener; i < len(s); {
 		n := 1
 		switch {

@@ -46,12 +46,16 @@ func maskTemplate(src string) (string, map[int]bool) {
 	var b strings.Builder
 	conditional := map[int]bool{}
 	lines := lineCounter{src: src}
-	depth, end := 0, 0
+	depth := 0
+	end := 0
 	for _, at := range directive.FindAllStringIndex(src, -1) {
 		s := src[at[0]:at[1]]
-		for line, last := lines.at(end), lines.at(at[0]); depth > 0 && line <= last; line++ {
+		first := lines.at(end)
+		last := lines.at(at[0])
+		for line := first; depth > 0 && line <= last; line++ {
 			conditional[line] = true
 		}
+
 		b.WriteString(src[end:at[0]])
 		switch {
 		case opening.MatchString(s):
@@ -64,6 +68,7 @@ func maskTemplate(src string) (string, map[int]bool) {
 		b.WriteString(strings.Repeat("\n", strings.Count(s, "\n")))
 		end = at[1]
 	}
+
 	masked := b.String() + src[end:]
 	if format := sniff(masked); format == HCL || format == JSON || format == TOML {
 		masked = variable.ReplaceAllString(masked, mask)

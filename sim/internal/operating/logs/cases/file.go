@@ -81,10 +81,12 @@ func (c *Case) body() string {
 	length := c.end.Sub(c.start).Truncate(time.Second) + time.Second
 	// The load makes a server that misses heartbeats fall behind before it starts an election.
 	rate := int(min(max(20*time.Second/c.election, 2), 20))
+
 	f.WriteString(scenario.VersionLine() + marker.WrittenByRead)
 	f.set("num_nodes", c.size, unknownUnless(c.counted, "no line lists the voters"))
 	f.set("num_clients", clients, "")
 	f.set("duration", length, "")
+
 	f.WriteString("\n[raft]\n")
 	timeouts := unknownUnless(c.logged, "the library's default")
 	f.set("heartbeat", c.heartbeat, timeouts)
@@ -92,11 +94,14 @@ func (c *Case) body() string {
 	f.set("pre_vote", c.preVote == lines.On, unknownUnless(c.preVote != lines.Unknown,
 		"not logged"))
 	f.set("first_leader", c.node(c.loss.Leader), "")
+
 	f.WriteString("\n[network]\n")
 	f.set("latency", `"1ms..10ms"`, "? one way")
+
 	f.WriteString("\n[workload]\n")
 	f.set("arrivals", fmt.Sprintf("{rate = %d}", rate), "? requests per second")
 	f.set("requests_per_client", rate*int(length/time.Second)/clients, "")
+
 	for _, x := range c.faults {
 		f.WriteString("\n")
 		f.comment(fmt.Sprintf(x.comment+" (%s)", c.name(x.server), c.cite(x.evidence.Fact)))

@@ -54,6 +54,7 @@ func datesOf(log *lines.Log) dates {
 	if !HasYear(latest) {
 		latest = latest.AddDate(4, 0, 0)
 	}
+
 	shown := commonUTCOffset(log)
 	for i, end := range ends {
 		l := &lacks[i]

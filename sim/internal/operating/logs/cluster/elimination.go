@@ -21,6 +21,7 @@ func (d *directory) joinByElimination(log *lines.Log) {
 	if log.Partial || len(short) > 0 {
 		return
 	}
+
 	for range d.anonymous {
 		free, logged := d.unclaimed()
 		if len(free) != len(d.anonymous) || len(logged) < minDisjoint {

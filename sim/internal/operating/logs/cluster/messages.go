@@ -28,6 +28,7 @@ func link(logs []serverLog) {
 			}
 		}
 	}
+
 	for _, log := range logs {
 		for i := range log {
 			m := &log[i]
@@ -39,7 +40,8 @@ func link(logs []serverLog) {
 				other.cause = nil
 				continue
 			}
-			m.cause, arrived[key] = causes[key], m
+			m.cause = causes[key]
+			arrived[key] = m
 		}
 	}
 }

@@ -22,11 +22,13 @@ func (c *Cluster) name(log *lines.Log, d *directory) {
 		for i := range c.Servers {
 			name := names[i]
 			taken := slices.ContainsFunc(c.Servers, func(s Server) bool { return s.Name == name })
-			if !taken && slices.Index(names, name) == i && !slices.Contains(names[i+1:], name) {
+			isUnique := slices.Index(names, name) == i && !slices.Contains(names[i+1:], name)
+			if !taken && isUnique {
 				c.Servers[i].Name = cmp.Or(c.Servers[i].Name, name)
 			}
 		}
 	}
+
 	for i := range c.Servers {
 		s := &c.Servers[i]
 		isOther := func(name string) bool { return d.find(name) != d.servers[i] }
@@ -34,6 +36,7 @@ func (c *Cluster) name(log *lines.Log, d *directory) {
 		at := slices.Index(d.writers, s.IDs[0])
 		isPlace := at >= 0 && log.Facts[at].Self == "" && slices.Contains(d.anonymous, s.IDs[0])
 		s.Nameless = isPlace && len(s.IDs) == 1
+
 		switch {
 		case s.Name != "":
 		case !s.Nameless:
@@ -83,7 +86,9 @@ func (d *directory) places(log *lines.Log) (hosts, files []string) {
 		s := &log.Streams[log.Facts[i].Stream]
 		id := d.id(d.writers[i])
 		if !seen.Has(id) {
-			hosts[id-1], files[id-1], seen = s.Name, s.File, seen.With(id)
+			hosts[id-1] = s.Name
+			files[id-1] = s.File
+			seen = seen.With(id)
 		}
 		if hosts[id-1] != s.Name || strings.HasPrefix(s.Name, lines.Excerpt) {
 			hosts[id-1] = ""
@@ -147,7 +152,8 @@ func (d *directory) addressesAndIDs() (addresses, ids []string) {
 		case strings.Contains(name, ":") && seen.Has(id):
 			addresses[id-1] = ""
 		case strings.Contains(name, ":"):
-			addresses[id-1], seen = short(name), seen.With(id)
+			addresses[id-1] = short(name)
+			seen = seen.With(id)
 		}
 	}
 	return addresses, ids

@@ -85,7 +85,8 @@ func (l serverLog) since(created time.Time) (at int) {
 		if apart := l[i].from.Sub(created); apart > time.Minute {
 			at = i
 		} else if apart.Abs() <= nearest+drift && l[i].IsStart() {
-			at, nearest = i, apart.Abs()
+			at = i
+			nearest = apart.Abs()
 		}
 	}
 	return at

@@ -59,6 +59,7 @@ func (a *analyzer) findCause(l *Leadership) {
 			l.End = e
 		}
 	}
+
 	consider(Stopped, l.Stop)
 	if l.Own != nil && l.Term != 0 && l.Own.OldTerm > l.Term {
 		consider(SteppedDown, l.Own) // it had already left l's term
@@ -68,6 +69,7 @@ func (a *analyzer) findCause(l *Leadership) {
 			lines.HigherTerm: HigherTerm}
 		consider(cmp.Or(shown[l.Own.Kind], SteppedDown), l.Own)
 	}
+
 	ordered := l.Next == nil || a.follows(l, l.Next)
 	if l.Next != nil && ordered {
 		consider(Replaced, l.Next.Start)
@@ -77,6 +79,7 @@ func (a *analyzer) findCause(l *Leadership) {
 		l.Cause = Unheard
 		l.End = l.lost[0]
 	}
+
 	switch {
 	case l.Transfer == nil:
 	case a.transferFailed(l):
@@ -258,6 +261,7 @@ func (a *analyzer) findDisruptor(l *Leadership) {
 	if slices.ContainsFunc(l.lost, isEarlier) {
 		return
 	}
+
 	after, _ := slices.BinarySearchFunc(a.Campaigns, e.At, func(c *Campaign, t time.Time) int {
 		return c.First.At.Compare(t)
 	})

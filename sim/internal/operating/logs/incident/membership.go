@@ -125,7 +125,8 @@ func (a *analyzer) lastMembership() *Membership {
 
 // setMembership records m unless it repeats the current membership.
 func (a *analyzer) setMembership(m Membership) {
-	m.Voters, m.Size = m.Event.Voters, len(m.Event.Fact.Voters)
+	m.Voters = m.Event.Voters
+	m.Size = len(m.Event.Fact.Voters)
 	last := a.lastMembership()
 	repeats := last != nil && last.Voters == m.Voters && last.Size == m.Size
 	if (m.Size > 0 || m.Event.HasUnknownVoters()) && !repeats {

@@ -67,15 +67,18 @@ func (a *analyzer) findState() {
 	if m := state.Members; m.IsListed() && a.forcedSince(m) {
 		state.Members = nil
 	}
+
 	for _, d := range a.Downtimes {
 		if !d.isOverAt(a.To) {
 			state.Down = append(state.Down, d)
 			state.DownSet = state.DownSet.With(d.Server)
 		}
 	}
+
 	if last := a.lastLeadership(); last != nil && last.Cause == NotLost {
 		state.Leader = last
 	}
+
 	for i := range a.Cluster.Servers {
 		id := raft.ServerID(i + 1)
 		s := &a.servers[id]
@@ -91,6 +94,7 @@ func (a *analyzer) findState() {
 			}
 		}
 	}
+
 	state.Confirmed = state.Leader != nil && a.isConfirmed(state.Leader)
 }
 

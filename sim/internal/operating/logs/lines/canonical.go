@@ -73,6 +73,7 @@ func mayBeReencoded(s []byte) bool {
 		if at < 1 {
 			return true
 		}
+
 		word := binary.LittleEndian.Uint64(s[at:])
 		spaces := word - (' '+1)*ones
 		backslashes := (word ^ '\\'*ones) - ones
@@ -80,8 +81,10 @@ func mayBeReencoded(s []byte) bool {
 			i := at + bits.TrailingZeros64(found)/8
 			before := s[i-1]
 			after := s[i+1]
-			if s[i] <= ' ' && (isPunctuation[before] || isPunctuation[after]) ||
-				s[i] == '\\' && (after == 'u' || after == '/') {
+			if s[i] <= ' ' && (isPunctuation[before] || isPunctuation[after]) {
+				return true
+			}
+			if s[i] == '\\' && (after == 'u' || after == '/') {
 				return true
 			}
 		}
@@ -115,17 +118,23 @@ func canonical(line []byte) []byte {
 	if at < 0 || !bytes.HasSuffix(bytes.TrimRight(line, " ,"), []byte("}")) {
 		return line
 	}
+
 	out := append(make([]byte, 0, len(line)), line[:at]...)
 	rest := line[at:]
 	for startsWith(rest, '{') {
 		var record map[string]any
 		decoder := json.NewDecoder(bytes.NewReader(rest))
 		decoder.UseNumber()
-		if decoder.Decode(&record) != nil || record["level"] == nil && record["@level"] == nil ||
-			record["msg"] == nil && record["@message"] == nil {
+		if decoder.Decode(&record) != nil {
 			return line
 		}
-		out, rest = appendCanonical(out, record), skipSpace(rest[decoder.InputOffset():])
+		hasLevel := record["level"] != nil || record["@level"] != nil
+		hasMessage := record["msg"] != nil || record["@message"] != nil
+		if !hasLevel || !hasMessage {
+			return line
+		}
+		out = appendCanonical(out, record)
+		rest = skipSpace(rest[decoder.InputOffset():])
 	}
 	return append(out, rest...)
 }
@@ -140,12 +149,14 @@ func appendCanonical(out []byte, value any) []byte {
 		encoder.Encode(value) // a decoded value is valid
 		return b.Bytes()[:b.Len()-len("\n")]
 	}
+
 	var fields [][]byte
 	add := func(key string) {
 		field := append(appendCanonical(nil, key), ':')
 		fields = append(fields, appendCanonical(field, object[key]))
 		delete(object, key)
 	}
+
 	for _, key := range firstKeys {
 		if _, has := object[key]; has {
 			add(key)
@@ -158,6 +169,7 @@ func appendCanonical(out []byte, value any) []byte {
 	slices.SortFunc(fields[first:], func(a, b []byte) int {
 		return cmp.Or(len(a)-len(b), bytes.Compare(a, b))
 	})
+
 	return append(append(append(out, '{'), bytes.Join(fields, []byte(","))...), '}')
 }
 

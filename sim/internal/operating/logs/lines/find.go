@@ -42,7 +42,8 @@ func newFinder(words []string) *finder {
 			f.offsets[sampleHash(word[offset:])] |= 1 << offset
 		}
 		h := prefixHash(word)
-		f.next[i], f.first[h] = f.first[h], uint16(i+1)
+		f.next[i] = f.first[h]
+		f.first[h] = uint16(i + 1)
 		if len(word) > probe {
 			f.probes[h] |= 1 << (word[probe] % 32)
 		} else {

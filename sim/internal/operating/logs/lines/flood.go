@@ -26,6 +26,7 @@ func (r *Reader) skips(text []byte) bool {
 	if g.facts < minFlood || r.latest == nil || len(text) > maxSample {
 		return false
 	}
+
 	i := r.patterns.anchors.match(text, 0)
 	m := &r.patterns.matchers[i]
 	milestone := m.kind.isMilestone()
@@ -37,12 +38,14 @@ func (r *Reader) skips(text []byte) bool {
 	if m.kind == 0 || isRare {
 		return false
 	}
+
 	if g.last[i] == 0 {
 		g.last[i] = len(r.rest) - bytes.LastIndex(r.rest, []byte(m.anchor))
 	}
 	if len(r.rest) <= g.last[i]+keptTail {
 		return false
 	}
+
 	r.omitted++
 	if milestone { // a gap would join unrelated leaderships
 		for _, s := range r.streams[r.first:] {

@@ -17,6 +17,7 @@ func (r *Reader) next(text []byte, last bool) (record []byte, size int) {
 		if len(rest) == 0 || startsRecord(rest, record[0] == '{') {
 			break
 		}
+
 		more, n := r.cut(rest, last)
 		if n == 0 {
 			return nil, 0
@@ -24,10 +25,12 @@ func (r *Reader) next(text []byte, last bool) (record []byte, size int) {
 		if !r.continues(record, line, more) {
 			break
 		}
+
 		if len(line) == len(record) {
 			r.joined = append(r.joined[:0], record...)
 		}
-		if field := bytes.TrimSpace(more); record[0] == '{' && bytes.HasPrefix(field, []byte(`"`)) {
+		field := bytes.TrimSpace(more)
+		if record[0] == '{' && bytes.HasPrefix(field, []byte(`"`)) {
 			more = bytes.Replace(field, []byte(`": `), []byte(`":`), 1) // the JSON is indented
 		}
 		r.joined = append(r.joined, more...)
@@ -90,6 +93,7 @@ func (r *Reader) continues(record, line, more []byte) bool {
 			startsWith(skipSpace(more), '}') // in indented JSON
 		return (record[len(record)-1] != '}' || endsNested) && !isElement
 	}
+
 	if isErrorDetail(more) {
 		return true
 	}

@@ -27,8 +27,10 @@ func (r *Reader) noteHeading(record []byte) {
 	if len(record) < minWrapWidth && ellipsis.Match(record) {
 		r.gaps++
 	}
+
 	isText := len(bytes.Trim(record, " `")) > 0 && record[0] != '{'
 	r.prose = !dated && (r.prose || isText)
+
 	if name != nil && (dated || apart) {
 		if string(name) == r.heading {
 			r.gaps++
@@ -36,7 +38,8 @@ func (r *Reader) noteHeading(record []byte) {
 		r.heading = r.names.intern(name)
 		r.latest = nil
 		r.undated = nil
-		r.header.stream, r.spare.stream = nil, nil
+		r.header.stream = nil
+		r.spare.stream = nil
 	}
 }
 

@@ -76,8 +76,8 @@ func isCrash(s []byte) bool {
 }
 
 func hasFailureWord(message []byte) bool {
-	for s, word := message, []byte(nil); len(s) > 0; s = s[min(len(word)+1, len(s)):] {
-		word = firstLetters(s)
+	for s := message; len(s) > 0; {
+		word := firstLetters(s)
 		switch string(word) {
 		case "error", "Error", "failed", "Failed", "failure", "cannot", "could", "unable", "Unable",
 			"timed", "timeout", "too", "exceeded", "expected", "mismatch", "rejected", "refused",
@@ -88,6 +88,7 @@ func hasFailureWord(message []byte) bool {
 			"unsupported", "unhandled", "unavailable", "incompatible", "rejecting":
 			return true
 		}
+		s = s[min(len(word)+1, len(s)):]
 	}
 	return bytes.Contains(message, []byte(" not found"))
 }

@@ -23,6 +23,7 @@ func (p *Records) findInferred() []inferredRecord {
 	add := func(at time.Time, kind record.Kind, server raft.ServerID, text string) {
 		all = append(all, inferredRecord{at, record.Record{Kind: kind, Server: server, Text: text}})
 	}
+
 	for _, l := range p.incident.Leaderships {
 		if !l.Elected() && (l.End == nil || l.End.At.After(l.Start.At)) {
 			add(l.Start.At, record.BecameLeader, l.Leader, " (at an earlier time)")
@@ -38,6 +39,7 @@ func (p *Records) findInferred() []inferredRecord {
 				Server: l.Leader, Term: l.Term, Text: "its state is unknown from here"}})
 		}
 	}
+
 	for _, d := range p.incident.Downtimes {
 		if d.Stop == nil {
 			add(d.From.At, record.Crashed, d.Server, "goes down (inferred)")
@@ -46,6 +48,7 @@ func (p *Records) findInferred() []inferredRecord {
 			add(d.To.At, record.Started, d.Server, "")
 		}
 	}
+
 	all = append(all, ends...)
 	slices.SortStableFunc(all, func(a, b inferredRecord) int { return a.at.Compare(b.at) })
 	return all

@@ -21,6 +21,7 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 			add(w.say(format, args...))
 		}
 	}
+
 	for _, note := range aboutFiles {
 		add(w.say("%s", note))
 	}
@@ -31,6 +32,7 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 	if len(w.c.Log.Unparsed) > 0 {
 		add(w.unparsed())
 	}
+
 	for _, l := range w.Leaderships[:min(len(w.Leaderships), maxTimeline)] {
 		if n := l.Next; n != nil && w.wonSameTerm(l, n) {
 			add(w.say("Both %v and %v became leader in term %v. Either the logs come from "+
@@ -38,6 +40,7 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 				l.Leader, n.Leader, l.Term).cite(l.Start, n.Start))
 		}
 	}
+
 	for i := range w.c.Servers {
 		all = append(all, w.clockNotes(raft.ServerID(i+1))...)
 		if name := w.c.Servers[i].Name; strings.HasPrefix(w.c.Log.Unconfirmed, name) {
@@ -54,6 +57,7 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 		"Some logs do not overlap. If their time zones differ, the order of events is wrong")
 	addIf(w.c.Log.UnknownZone,
 		"Unix times are shown in UTC, but other lines may use another time zone")
+
 	i := slices.IndexFunc(w.c.Events, func(e cluster.Event) bool { return e.Ambiguous })
 	if i >= 0 {
 		add(w.say("A file seems to mix several servers. The timeline omits the lines that " +
@@ -63,12 +67,14 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 		add(w.say("Terms start over at %v, so the cluster was recreated or restored", at).
 			infer().add(". The timeline starts there"))
 	}
+
 	addIf(w.c.Log.Unrecognized,
 		"No Raft event was recognized. If this is a client's log, try the servers' logs")
 	addIf(w.MissingLogs() != 0, "No log was identified for %v", w.MissingLogs())
 	addIf(w.To.Before(w.c.End), "This report treats the logs as ending at %v", w.To)
 	addIf(w.From.After(w.c.Start) || w.To.Before(w.c.End),
 		"The counts and times of errors cover the whole logs, not only -from to -to")
+
 	addIf(w.c.Log.Omitted > 0,
 		"To bound memory and time, %d events were dropped from the timeline", w.c.Log.Omitted)
 	addIf(w.c.Log.Evicted > 0, "To bound memory and time, %d warnings were dropped. Counts are "+

@@ -77,8 +77,10 @@ func (r *Report) errorLines() (all []Line) {
 	if len(r.Errors) == 0 {
 		return []Line{{Text: "No unusual errors or warnings were recognized."}}
 	}
+
 	most := slices.MaxFunc(r.Errors, func(a, b Error) int { return a.Count - b.Count }).First
-	fatal, errors := 0, 0
+	fatal := 0
+	errors := 0
 	for i, e := range r.Errors {
 		fits := i-fatal < maxErrors
 		switch e.Level {
@@ -93,12 +95,14 @@ func (r *Report) errorLines() (all []Line) {
 		if !fits && e.First != most {
 			continue
 		}
+
 		heading := e.heading
 		if e.meaning != "" && (i == 0 || r.Errors[i-1].Topic != e.Topic) {
 			heading += ". " + e.meaning
 		}
 		all = append(all, Line{Text: heading + cited(e.First, e.Last), Quote: e.Text})
 	}
+
 	if n := len(r.Errors) - len(all); n > 0 {
 		all = append(all, Line{Text: fmt.Sprintf("sim read -json lists %s.",
 			text.Count(n, "more message"))})
