@@ -80,11 +80,13 @@ func archive(dir, platform string) (path string, err error) {
 		return "", fmt.Errorf("invalid platform %q; want one such as linux/arm64", platform)
 	}
 	target := []string{"GOOS=" + goos, "GOARCH=" + goarch, "CGO_ENABLED=0"}
+
 	work, err := os.MkdirTemp("", "archive-")
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(work)
+
 	program := "sim"
 	if goos == "windows" {
 		program += ".exe"
@@ -98,10 +100,12 @@ func archive(dir, platform string) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	licenseText, err := licenses(target)
 	if err != nil {
 		return "", err
 	}
+
 	name := "sim-" + goos + "-" + goarch
 	var packed bytes.Buffer
 	zip := gzip.NewWriter(&packed)
@@ -120,6 +124,7 @@ func archive(dir, platform string) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	path = filepath.Join(dir, name+".tar.gz")
 	return path, os.WriteFile(path, packed.Bytes(), 0o666)
 }
@@ -134,7 +139,8 @@ func buildBrowserSimulator(work string) (overlay string, err error) {
 	if err = os.Mkdir(archived, 0o777); err != nil {
 		return "", err
 	}
-	if _, err = run(nil, "go", "run", "./sim/internal/learning/play/archive", archived); err != nil {
+	_, err = run(nil, "go", "run", "./sim/internal/learning/play/archive", archived)
+	if err != nil {
 		return "", err
 	}
 	files, err := os.ReadDir(archived)
@@ -172,6 +178,7 @@ func licenses(target []string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	lines := strings.Split(strings.TrimSpace(listed), "\n")
 	slices.Sort(lines)
 	var all bytes.Buffer

@@ -37,7 +37,8 @@ var (
 	seed  = flag.Uint64("seed", rand.Uint64(), "the seed from which those of the runs are derived")
 	seeds = flag.Int("seeds", 100, "the maximum number of seeds for one property")
 	each  = flag.Duration("each", 2*time.Minute, "the CPU time for one property")
-	total = flag.Duration("total", 13*time.Minute, "the CPU time for all properties, without compiling")
+	total = flag.Duration("total", 13*time.Minute,
+		"the CPU time for all properties, without compiling")
 )
 
 // A testPackage is a package as go list describes it.
@@ -71,6 +72,7 @@ func check(patterns []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+
 	all, err := build(patterns, dir)
 	if err != nil {
 		return err
@@ -78,6 +80,7 @@ func check(patterns []string) error {
 	if err := repeat(slices.Clone(all)); err != nil {
 		return err
 	}
+
 	runs, failed := 0, 0
 	for _, p := range all {
 		result := fmt.Sprintf("%d seeds, %d failed, %.1f CPU s", p.runs, p.failed, p.cpu.Seconds())
@@ -88,6 +91,7 @@ func check(patterns []string) error {
 		runs += p.runs
 		failed += p.failed
 	}
+
 	if runs == 0 {
 		return errors.New("no property ran")
 	}
@@ -105,6 +109,7 @@ func build(patterns []string, dir string) (all []*property, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for d := json.NewDecoder(bytes.NewReader(listed)); d.More(); {
 		var pkg testPackage
 		if err := d.Decode(&pkg); err != nil {
@@ -117,6 +122,7 @@ func build(patterns []string, dir string) (all []*property, err error) {
 		if len(names) == 0 {
 			continue
 		}
+
 		binary := filepath.Join(dir, fmt.Sprint(len(all), ".test"))
 		compile := exec.Command("go", "test", "-c", "-o", binary, pkg.ImportPath)
 		if out, err := compile.CombinedOutput(); err != nil {
@@ -151,6 +157,7 @@ func (pkg testPackage) properties() ([]string, error) {
 			return false
 		})
 	}
+
 	names := []string{"rapid.Check", "rapid.MakeCheck"}
 	for _, name := range users["rapid.T"] {
 		if slices.Contains(users["testing.T"], name) {
@@ -161,6 +168,7 @@ func (pkg testPackage) properties() ([]string, error) {
 		names = append(names, users[names[i]]...)
 		delete(users, names[i])
 	}
+
 	names = slices.DeleteFunc(names, func(name string) bool {
 		return !strings.HasPrefix(name, "Test") || name == "TestMain"
 	})
@@ -204,7 +212,8 @@ func repeat(pending []*property) error {
 	return nil
 }
 
-// run runs the property with its next seed. If the test skips itself, the next run sets RAFTKV_DEEP.
+// run runs the property with its next seed. If the test skips itself, the next run sets
+// RAFTKV_DEEP.
 func (p *property) run() error {
 	// Consecutive seeds would share cases, because rapid adds small numbers to its seed.
 	next := rand.NewPCG(*seed, uint64(p.runs)).Uint64()

@@ -56,6 +56,7 @@ func main() {
 	goos := os.Args[1]
 	goarch := os.Args[2]
 	sizes = types.SizesFor("gc", goarch)
+
 	list := exec.Command("go", "list", "-deps", "-test", "-json", "./...")
 	list.Env = append(os.Environ(), "GOOS="+goos, "GOARCH="+goarch, "CGO_ENABLED=0")
 	list.Stderr = os.Stderr
@@ -63,6 +64,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+
 	files := token.NewFileSet()
 	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); {
 		var p listedPackage
@@ -89,14 +91,17 @@ func (p *listedPackage) check(files *token.FileSet) error {
 		}
 		trees = append(trees, tree)
 	}
+
 	ours := p.Module != nil && p.Module.Main
 	config := types.Config{Importer: p, Sizes: sizes, IgnoreFuncBodies: !ours}
 	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
 	path, _, _ := strings.Cut(p.ImportPath, " ") // as in "raftkv/kv [raftkv/kv.test]"
 	var err error
-	if checked[p.ImportPath], err = config.Check(path, files, trees, info); err != nil || !ours {
+	checked[p.ImportPath], err = config.Check(path, files, trees, info)
+	if err != nil || !ours {
 		return err
 	}
+
 	for _, tree := range trees {
 		for node := range ast.Preorder(tree) {
 			if shiftsAllBitsOut(info, node) {

@@ -195,7 +195,8 @@ func (s *server) startElection(out *raft.Output) {
 	waitForLeader(out)
 	m := raft.Message{Type: raft.RequestVote}
 	// [step 4] in RequestVote, send the index and term of the last entry (§5.4.1).
-	m.LastLogIndex, m.LastLogTerm = s.lastIndex(), s.Entry(s.lastIndex()).Term
+	m.LastLogIndex = s.lastIndex()
+	m.LastLogTerm = s.Entry(s.lastIndex()).Term
 	// [end]
 	for _, id := range s.others {
 		s.send(id, out, m)
@@ -220,9 +221,11 @@ func (s *server) isMajority(n int) bool { return 2*n > len(s.others)+1 }
 
 // countVote records a vote, and makes the candidate the leader once it has a majority.
 func (s *server) countVote(voter raft.ServerID, out *raft.Output) {
-	if s.votes = s.votes.With(voter); !s.isMajority(s.votes.Len()) {
+	s.votes = s.votes.With(voter)
+	if !s.isMajority(s.votes.Len()) {
 		return
 	}
+
 	s.role = raft.Leader
 	s.leader = s.id
 	// [step 2] initialize the volatile state on leaders (Figure 2).

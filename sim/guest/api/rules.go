@@ -33,6 +33,7 @@ func (r *Rules) Broken(in *raft.Input, out *raft.Output, v *View) string {
 	if reason := r.checkEntries(out); reason != "" {
 		return reason
 	}
+
 	requested := in.Type == raft.Propose || in.Type == raft.ChangeMembership
 	switch {
 	case !r.Later && in.Type == raft.Propose && out.Proposed == raft.LogState{} && out.Refusal == 0:
@@ -114,6 +115,7 @@ func (r *Rules) checkLogPosition(m *raft.Message, installs bool) string {
 	if r.Accepts || !r.Later {
 		return ""
 	}
+
 	missingTerm := func(field string, index raft.Index) string {
 		return fmt.Sprintf("sim_message.%s of %v must be the term of entry %d, but is 0",
 			field, m.Type, index)
@@ -122,6 +124,7 @@ func (r *Rules) checkLogPosition(m *raft.Message, installs bool) string {
 		return fmt.Sprintf("sim_message.%s of %v must be the snapshot's last index, but is 0",
 			field, m.Type)
 	}
+
 	asksForVote := m.Type == raft.RequestVote || m.Type == raft.PreVote
 	// A heartbeat may cite an entry that has been compacted.
 	hasEntries := m.Type == raft.AppendEntries && len(m.Entries) > 0
@@ -151,7 +154,9 @@ func (r *Rules) checkEntries(out *raft.Output) string {
 			" must be the index of the first saved entry, but is 0 (indexes start at 1)"
 	}
 	for i := range out.Entries {
-		switch e, index := &out.Entries[i], out.SaveFrom+raft.Index(i); {
+		e := &out.Entries[i]
+		index := out.SaveFrom + raft.Index(i)
+		switch {
 		case e.Kind == 0 || e.Kind > raft.Configuration:
 			return fmt.Sprintf("%s of entry %d must be no-op, command, or configuration, but is %d",
 				r.name("Entry.Kind", "sim_entry.kind"), index, e.Kind)
@@ -171,7 +176,8 @@ func FillMatchTerms(g Guest, v *View, out *raft.Output) {
 		return
 	}
 	for i := range out.Messages {
-		switch m := &out.Messages[i]; {
+		m := &out.Messages[i]
+		switch {
 		case m.MatchIndex == 0 || m.MatchTerm != 0 || m.Promise() == raft.Promise{}:
 		case m.MatchIndex == v.Snapshot.Index:
 			m.MatchTerm = v.Snapshot.Term

@@ -18,9 +18,11 @@ const transfer = "CampaignTransfer"
 // messageFrom converts a library message to a simulator message. messageTo is its inverse.
 func (s *adapter) messageFrom(m *pb.Message) raft.Message {
 	to := raft.Message{Term: raft.Term(m.GetTerm())}
-	to.From, to.To = raft.ServerID(m.GetFrom()), raft.ServerID(m.GetTo())
+	to.From = raft.ServerID(m.GetFrom())
+	to.To = raft.ServerID(m.GetTo())
 	index := raft.Index(m.GetIndex())
 	term := raft.Term(m.GetLogTerm())
+
 	switch m.GetType() {
 	case pb.MsgApp:
 		to.Type = raft.AppendEntries
@@ -33,30 +35,20 @@ func (s *adapter) messageFrom(m *pb.Message) raft.Message {
 		}
 	case pb.MsgHeartbeat:
 		// The leader sets Commit no higher than the follower's match index.
-		to.Type, to.Data, to.Round = raft.AppendEntries, heartbeat, roundOf(m.Context)
+		to.Type = raft.AppendEntries
+		to.Data = heartbeat
+		to.Round = roundOf(m.Context)
 		known := s.entryAt(m.GetCommit())
 		to.PrevLogIndex = known.Index
 		to.PrevLogTerm = known.Term
 		to.LeaderCommit = known.Index
 	case pb.MsgAppResp:
-		to.Type, to.Success = raft.AppendEntriesResponse, !m.GetReject()
-		if to.Success {
-			match := s.entryAt(m.GetIndex())
-			to.MatchIndex = match.Index
-			to.MatchTerm = match.Term
-			if s.offer != nil {
-				to.Type = raft.InstallSnapshotResponse
-				to.Success = false
-				to.Done = true
-			}
-		} else {
-			to.PrevLogIndex, to.ConflictIndex = index, raft.Index(m.GetRejectHint())
-			to.ConflictTerm = term
-		}
+		s.fillAppendResponse(&to, m)
 	case pb.MsgHeartbeatResp:
 		to.Type = raft.AppendEntriesResponse
 		to.Success = true
-		to.Data, to.Round = heartbeat, roundOf(m.Context)
+		to.Data = heartbeat
+		to.Round = roundOf(m.Context)
 	case pb.MsgVote, pb.MsgPreVote:
 		to.Type = raft.RequestVote
 		to.LastLogIndex = index
@@ -66,9 +58,11 @@ func (s *adapter) messageFrom(m *pb.Message) raft.Message {
 			to.Type = raft.PreVote
 		}
 	case pb.MsgVoteResp:
-		to.Type, to.VoteGranted = raft.RequestVoteResponse, !m.GetReject()
+		to.Type = raft.RequestVoteResponse
+		to.VoteGranted = !m.GetReject()
 	case pb.MsgPreVoteResp:
-		to.Type, to.VoteGranted = raft.PreVoteResponse, !m.GetReject()
+		to.Type = raft.PreVoteResponse
+		to.VoteGranted = !m.GetReject()
 	case pb.MsgTimeoutNow:
 		to.Type = raft.TimeoutNow
 	case pb.MsgSnap:
@@ -84,6 +78,28 @@ func (s *adapter) messageFrom(m *pb.Message) raft.Message {
 	return to
 }
 
+// fillAppendResponse sets the fields of to that correspond to m, a MsgAppResp. The library also
+// uses that type to acknowledge a snapshot.
+func (s *adapter) fillAppendResponse(to *raft.Message, m *pb.Message) {
+	to.Type = raft.AppendEntriesResponse
+	if m.GetReject() {
+		to.PrevLogIndex = raft.Index(m.GetIndex())
+		to.ConflictIndex = raft.Index(m.GetRejectHint())
+		to.ConflictTerm = raft.Term(m.GetLogTerm())
+		return
+	}
+
+	match := s.entryAt(m.GetIndex())
+	to.MatchIndex = match.Index
+	to.MatchTerm = match.Term
+	if s.offer != nil {
+		to.Type = raft.InstallSnapshotResponse
+		to.Done = true
+		return
+	}
+	to.Success = true
+}
+
 func (s *adapter) messageTo(m *raft.Message) *pb.Message {
 	to := &pb.Message{
 		From: new(uint64(m.From)), To: new(uint64(m.To)), Term: new(uint64(m.Term)),
@@ -93,35 +109,43 @@ func (s *adapter) messageTo(m *raft.Message) *pb.Message {
 	case raft.AppendEntries:
 		to.Commit = new(uint64(m.LeaderCommit))
 		if m.Data == heartbeat {
-			kind, to.Context = pb.MsgHeartbeat, contextOf(m.Round)
+			kind = pb.MsgHeartbeat
+			to.Context = contextOf(m.Round)
 			break
 		}
-		to.Index, to.LogTerm = new(uint64(m.PrevLogIndex)), new(uint64(m.PrevLogTerm))
+		to.Index = new(uint64(m.PrevLogIndex))
+		to.LogTerm = new(uint64(m.PrevLogTerm))
 		to.Entries = entriesTo(m.PrevLogIndex, m.Entries)
 	case raft.AppendEntriesResponse:
 		kind = pb.MsgAppResp
 		switch {
 		case m.Data == heartbeat:
-			kind, to.Context = pb.MsgHeartbeatResp, contextOf(m.Round)
+			kind = pb.MsgHeartbeatResp
+			to.Context = contextOf(m.Round)
 		case m.Success:
 			to.Index = new(uint64(m.MatchIndex))
 		default:
-			to.Reject, to.Index = new(true), new(uint64(m.PrevLogIndex))
-			to.RejectHint, to.LogTerm = new(uint64(m.ConflictIndex)), new(uint64(m.ConflictTerm))
+			to.Reject = new(true)
+			to.Index = new(uint64(m.PrevLogIndex))
+			to.RejectHint = new(uint64(m.ConflictIndex))
+			to.LogTerm = new(uint64(m.ConflictTerm))
 		}
 	case raft.RequestVote, raft.PreVote:
 		kind = pb.MsgVote
 		if m.Type == raft.PreVote {
 			kind = pb.MsgPreVote
 		}
-		to.Index, to.LogTerm = new(uint64(m.LastLogIndex)), new(uint64(m.LastLogTerm))
+		to.Index = new(uint64(m.LastLogIndex))
+		to.LogTerm = new(uint64(m.LastLogTerm))
 		if m.Transfer {
 			to.Context = []byte(transfer)
 		}
 	case raft.RequestVoteResponse:
-		kind, to.Reject = pb.MsgVoteResp, new(!m.VoteGranted)
+		kind = pb.MsgVoteResp
+		to.Reject = new(!m.VoteGranted)
 	case raft.PreVoteResponse:
-		kind, to.Reject = pb.MsgPreVoteResp, new(!m.VoteGranted)
+		kind = pb.MsgPreVoteResp
+		to.Reject = new(!m.VoteGranted)
 	case raft.TimeoutNow:
 		kind = pb.MsgTimeoutNow
 	case raft.InstallSnapshot:
@@ -130,8 +154,10 @@ func (s *adapter) messageTo(m *raft.Message) *pb.Message {
 			LogState: m.LastIncluded, Membership: s.withSelf(m.Membership), Data: m.Data,
 		})
 	case raft.InstallSnapshotResponse:
-		kind, to.Index = pb.MsgAppResp, new(uint64(m.MatchIndex))
+		kind = pb.MsgAppResp
+		to.Index = new(uint64(m.MatchIndex))
 	}
+
 	to.Type = kind.Enum()
 	return to
 }
@@ -174,7 +200,8 @@ func entriesTo(after raft.Index, entries []raft.Entry) []*pb.Entry {
 		case raft.Command:
 			to[i].Data = []byte(command)
 		case raft.Configuration:
-			to[i].Type, to[i].Data = pb.EntryConfChangeV2.Enum(), dataOf(command)
+			to[i].Type = pb.EntryConfChangeV2.Enum()
+			to[i].Data = dataOf(command)
 		}
 	}
 	return to

@@ -21,6 +21,7 @@ func (s *adapter) processReady(out *raft.Output) {
 			s.save(ready.Snapshot, ready.Entries, out)
 			s.apply(ready.CommittedEntries, out)
 		}
+
 		for _, m := range ready.Messages {
 			switch m.GetTo() {
 			case etcd.LocalAppendThread:
@@ -35,6 +36,7 @@ func (s *adapter) processReady(out *raft.Output) {
 		}
 		s.advance()
 	}
+
 	if out.SaveFrom != 0 { // the step may have appended more than once
 		after := uint64(s.view.Last.Index) + 1
 		entries, err := s.log.Entries(uint64(out.SaveFrom), after, math.MaxUint64)
@@ -49,10 +51,12 @@ func (s *adapter) processReady(out *raft.Output) {
 // updateState updates the view from the SoftState and HardState in ready.
 func (s *adapter) updateState(ready *etcd.Ready) {
 	if now := ready.SoftState; now != nil {
-		s.view.Role, s.view.Leader = roles[now.RaftState], raft.ServerID(now.Lead)
+		s.view.Role = roles[now.RaftState]
+		s.view.Leader = raft.ServerID(now.Lead)
 	}
 	if now := ready.HardState; !etcd.IsEmptyHardState(now) {
-		s.view.CurrentTerm, s.view.VotedFor = raft.Term(now.GetTerm()), raft.ServerID(now.GetVote())
+		s.view.CurrentTerm = raft.Term(now.GetTerm())
+		s.view.VotedFor = raft.ServerID(now.GetVote())
 		s.view.Commit.Index = raft.Index(now.GetCommit())
 	}
 }
@@ -78,9 +82,11 @@ func (s *adapter) save(snapshot *pb.Snapshot, entries []*pb.Entry, out *raft.Out
 		out.Snapshot = snapshotFrom(snapshot)
 		out.Snapshot.Membership = s.offer.Membership
 		must(s.log.ApplySnapshot(snapshotTo(&out.Snapshot)))
-		s.view.Snapshot, s.view.Membership = out.Snapshot.LogState, out.Snapshot.Membership
+		s.view.Snapshot = out.Snapshot.LogState
+		s.view.Membership = out.Snapshot.Membership
 		s.applied = out.Snapshot.Index
 	}
+
 	if len(entries) > 0 {
 		must(s.log.Append(entries))
 		from := raft.Index(entries[0].GetIndex())
@@ -88,8 +94,10 @@ func (s *adapter) save(snapshot *pb.Snapshot, entries []*pb.Entry, out *raft.Out
 			out.SaveFrom = from
 		}
 	}
+
 	s.updateLogBounds()
 	s.view.Commit = s.entryAt(uint64(s.view.Commit.Index))
+
 	now := raft.Persistence{HardState: s.view.HardState, LogState: s.view.Last}
 	if now.HardState != s.last.HardState {
 		out.SaveHardState = true

@@ -100,6 +100,7 @@ func (s *adapter) recover(start *guest.Start) {
 		_, err := s.log.CreateSnapshot(uint64(snapshot.Index), to.Metadata.ConfState, to.Data)
 		must(err)
 	}
+
 	s.applied = snapshot.Index
 	end := disk.Base.Index + raft.Index(len(disk.Entries))
 	committed := min(start.Commit, end)
@@ -107,6 +108,7 @@ func (s *adapter) recover(start *guest.Start) {
 	must(s.log.SetHardState(&pb.HardState{
 		Term: new(uint64(disk.CurrentTerm)), Vote: new(uint64(disk.VotedFor)), Commit: &commit,
 	}))
+
 	s.view.HardState = disk.HardState
 	s.view.Snapshot = snapshot.LogState
 	s.view.Membership = founders
@@ -122,7 +124,8 @@ func (s *adapter) recover(start *guest.Start) {
 func (s *adapter) updateLogBounds() {
 	first, _ := s.log.FirstIndex() // MemoryStorage returns no errors from these methods
 	last, _ := s.log.LastIndex()
-	s.view.First, s.view.Last = raft.Index(first), s.entryAt(last)
+	s.view.First = raft.Index(first)
+	s.view.Last = s.entryAt(last)
 }
 
 // entryAt returns the index and term of a log entry.
@@ -148,6 +151,7 @@ func (s *adapter) Entry(index raft.Index) raft.Entry {
 func (s *adapter) Step(in *raft.Input, out *raft.Output) {
 	before := s.view
 	s.offer = nil
+
 	switch in.Type {
 	case raft.Receive:
 		if in.Message.Type == raft.InstallSnapshot {
@@ -171,6 +175,7 @@ func (s *adapter) Step(in *raft.Input, out *raft.Output) {
 	case raft.Unreachable:
 		s.node.ReportUnreachable(uint64(in.Target))
 	}
+
 	s.processReady(out)
 	s.view.Changing = s.isChanging()
 	if out.Refusal == 0 && in.Type == raft.Propose {

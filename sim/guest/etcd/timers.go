@@ -22,7 +22,8 @@ func (c *clock) start(out *raft.Output) {
 }
 
 func (s *adapter) onTimeout(timer raft.Timer, out *raft.Output) {
-	switch leads := s.view.Role == raft.Leader; {
+	leads := s.view.Role == raft.Leader
+	switch {
 	case leads && timer == raft.HeartbeatTimer:
 		s.node.Tick()
 		s.expireSnapshots()
@@ -88,7 +89,8 @@ func (s *adapter) expireSnapshots() {
 		if s.snapshots[id] == 0 {
 			continue
 		}
-		if s.snapshots[id]++; s.snapshots[id] > s.clock.ticks {
+		s.snapshots[id]++
+		if s.snapshots[id] > s.clock.ticks {
 			s.snapshots[id] = 0
 			s.node.ReportSnapshot(uint64(id), etcd.SnapshotFailure)
 		}

@@ -31,7 +31,9 @@ var (
 
 func address(server int) string { return fmt.Sprintf("localhost:2%d379", server) }
 
-func peerURLs(server int) []string { return []string{fmt.Sprintf("http://127.0.0.1:2%d380", server)} }
+func peerURLs(server int) []string {
+	return []string{fmt.Sprintf("http://127.0.0.1:2%d380", server)}
+}
 
 func connect(server int) *etcd.Client {
 	mu.Lock()

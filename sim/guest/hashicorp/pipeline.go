@@ -84,7 +84,8 @@ func (p *pipeline) readResponses() {
 			if p.err == nil {
 				got, p.err = p.await(f.number, f.responseCh, p.timeout)
 			}
-			if f.err = p.err; f.err == nil {
+			f.err = p.err
+			if f.err == nil {
 				decodeAppendResponse(got, f.response)
 			}
 			close(f.done)

@@ -110,7 +110,8 @@ func appendRequest(m *core.Message) *raft.AppendEntriesRequest {
 	if m.Round == hasBootstrap {
 		r.Entries = append([]*raft.Log{self.disk.bootstrap}, r.Entries...)
 	} else {
-		r.PrevLogEntry, r.PrevLogTerm = indexTo(m.PrevLogIndex), termTo(m.PrevLogTerm)
+		r.PrevLogEntry = indexTo(m.PrevLogIndex)
+		r.PrevLogTerm = termTo(m.PrevLogTerm)
 	}
 	return r
 }

@@ -40,7 +40,9 @@ func (pendingSnapshot) Release() {}
 func (written pendingSnapshot) Persist(sink raft.SnapshotSink) error {
 	s := written()
 	to := sink.(*snapshot)
-	to.Index, to.Term, to.onDisk = indexTo(s.Index), termTo(s.Term), true
+	to.Index = indexTo(s.Index)
+	to.Term = termTo(s.Term)
+	to.onDisk = true
 	_, err := to.WriteString(s.Data)
 	return err
 }

@@ -38,7 +38,8 @@ func newStore(s *guest.Start) *store {
 		requests: map[*byte]uint64{},
 	}
 	if vote := s.Disk.VotedFor; vote != core.None {
-		disk.voteTerm, disk.vote = disk.term, []byte(nameOf(vote))
+		disk.voteTerm = disk.term
+		disk.vote = []byte(nameOf(vote))
 	}
 	disk.bootstrap = &raft.Log{
 		Index: 1, Term: 1, Type: raft.LogConfiguration,
@@ -71,7 +72,8 @@ func (s *store) writeVote() {
 	term := s.term
 	vote := core.None
 	if s.voteTerm >= s.term && s.vote != nil {
-		term, vote = s.voteTerm, idOf(string(s.vote))
+		term = s.voteTerm
+		vote = idOf(string(s.vote))
 	}
 	s.writing++
 	server.SaveVote(termFrom(term), vote)

@@ -145,7 +145,8 @@ func appendEntries(a *raft.AppendEntriesRequest) *core.Message {
 
 // decodeAppendResponse decodes the response to AppendEntries.
 func decodeAppendResponse(m *core.Message, into *raft.AppendEntriesResponse) {
-	into.RPCHeader, into.Term = headerOf(m.From), termTo(m.Term)
+	into.RPCHeader = headerOf(m.From)
+	into.Term = termTo(m.Term)
 	into.Success = m.Success
 	into.LastLog = m.Round >> 1
 	into.NoRetryBackoff = m.Round&noBackoff != 0

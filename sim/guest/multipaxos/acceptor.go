@@ -122,18 +122,21 @@ func (s *node) onAccept(m *message, out *raft.Output) {
 		s.send(&message{kind: accepted, to: m.from, rejected: true, slot: m.slot}, out)
 		return
 	}
+
 	for i, value := range m.values {
 		// There is no need to accept a value in a slot that is known to be chosen.
 		if slot := m.slot + Slot(i); slot > s.chosen && s.at(slot).ballot != m.ballot {
 			s.accept(slot, m.ballot, value)
 		}
 	}
+
 	s.learn(m, out)
 	if s.isRemovalNotice(m) {
 		s.hearsLeader = false
 	} else {
 		s.follow(m.from, out)
 	}
+
 	if len(m.values) > 0 || m.round != 0 || s.chosen < m.chosen {
 		response := message{
 			kind: accepted, to: m.from, slot: m.slot, count: Slot(len(m.values)),

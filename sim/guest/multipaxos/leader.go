@@ -90,11 +90,14 @@ func (s *node) lead(out *raft.Output) {
 			break // later slots belong to the new voters
 		}
 	}
-	if s.adoptedConfig = s.isChanging(); s.adoptedConfig {
+
+	s.adoptedConfig = s.isChanging()
+	if s.adoptedConfig {
 		s.appendBallotMarker()
 	} else {
 		s.propose(noOp)
 	}
+
 	s.first = s.last()
 	s.adopted = nil
 	s.responded = 0

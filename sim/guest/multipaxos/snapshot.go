@@ -60,13 +60,19 @@ func (s *node) install(snapshot raft.Snapshot, out *raft.Output) {
 	last := snapshot.LogState
 	out.InstallSnapshot = true
 	out.Snapshot = snapshot
-	if out.DiscardLog = s.end() <= last.Index; !out.DiscardLog {
+
+	out.DiscardLog = s.end() <= last.Index
+	if !out.DiscardLog {
 		// The disk keeps later slots only if it also holds the snapshot's last entry.
 		rest := s.pvalues[last.Index-s.base-1:]
 		rest[0] = pvalue{s.promised, Value{Term: last.Term, Kind: raft.NoOp}}
-		out.SaveFrom, out.Entries = last.Index, entriesOf(rest)
+		out.SaveFrom = last.Index
+		out.Entries = entriesOf(rest)
 	}
-	s.snapshot, s.chosen, s.members = snapshot, last.Index, snapshot.Membership
+
+	s.snapshot = snapshot
+	s.chosen = last.Index
+	s.members = snapshot.Membership
 	s.compact(s.chosen)
 }
 

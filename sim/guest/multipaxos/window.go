@@ -42,7 +42,9 @@ func (w *window) update(a *acceptor, accepted, sent Slot) {
 		}
 	}
 	if w.after != after || sent < w.through {
-		w.after, w.through, w.inFlight = after, after, 0
+		w.after = after
+		w.through = after
+		w.inFlight = 0
 	}
 	for ; w.through < sent; w.through++ {
 		w.inFlight += len(a.at(w.through + 1).value.Command)

@@ -87,7 +87,8 @@ func mergeOnMajority(r record) (record, error) {
 		if theirs.isNewerThan(newest) {
 			newest = *theirs
 		}
-		if missing--; missing == 0 {
+		missing--
+		if missing == 0 {
 			return newest, nil
 		}
 	}

@@ -85,7 +85,9 @@ type localClock struct {
 // setLocalClocks updates the globals that hold the time.
 func (i *instance) setLocalClocks() {
 	for id := range i.clocks {
-		if c, now := &i.clocks[id], i.timeOf(uint64(id)); c.global != nil && c.time != now {
+		c := &i.clocks[id]
+		now := i.timeOf(uint64(id))
+		if c.global != nil && c.time != now {
 			c.time = now
 			c.global.Set(now)
 		}

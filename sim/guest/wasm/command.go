@@ -119,7 +119,8 @@ func (c *command) Run(p *kernel.Process) error {
 		return module.ExportedGlobal(name).(api.MutableGlobal)
 	}
 	state.fuel = global(fuelName)
-	state.wall, state.monotonic = global(clockName(0)), global(clockName(1))
+	state.wall = global(clockName(0))
+	state.monotonic = global(clockName(1))
 	p.Attach(state)
 	defer p.ReadCounters()
 	if _, err = module.ExportedFunction("_start").Call(ctx); err == nil {

@@ -54,7 +54,8 @@ func (s *moduleServer) Copy() guest.Guest {
 func (c *detachedServer) Copy() guest.Guest {
 	other := *c
 	other.log = slices.Clip(c.log) // only c may append in place
-	other.changes, other.open = slices.Clone(c.changes), maps.Clone(c.open)
+	other.changes = slices.Clone(c.changes)
+	other.open = maps.Clone(c.open)
 	return &other
 }
 

@@ -168,7 +168,8 @@ func (l *sectionList) set(id byte, body []byte) {
 		return
 	}
 	// Only the data count section is out of order, and it follows all that the loader inserts.
-	if at = slices.IndexFunc(*l, func(s rawSection) bool { return s.id > id }); at < 0 {
+	at = slices.IndexFunc(*l, func(s rawSection) bool { return s.id > id })
+	if at < 0 {
 		at = len(*l)
 	}
 	*l = slices.Insert(*l, at, rawSection{id, body})

@@ -43,7 +43,8 @@ func environGet(i *instance, stack []uint64) {
 		if variable != "" {
 			copy(i.slice(at, uint64(len(variable))), variable)
 			i.put32(pointer, uint32(at))
-			pointer, at = pointer+4, at+uint64(len(variable))
+			pointer += 4
+			at += uint64(len(variable))
 		}
 	}
 	stack[0] = 0

@@ -67,6 +67,7 @@ func (p *program) checkInterface() error {
 	if err := p.checkVersion(); err != nil {
 		return err
 	}
+
 	required := requiredTyped
 	if p.isBlackBox() || functions["start"] == nil && functions["on_message"] != nil {
 		required = requiredBlackBox
@@ -82,24 +83,27 @@ func (p *program) checkInterface() error {
 				name)
 		}
 	}
+
 	for name, f := range functions {
 		if want, known := exported[name]; known && typeOf(f) != want {
 			return fmt.Errorf("exported function %s has type (%s); want (%s), as in sim.h", name,
 				typeOf(f), want)
 		}
 	}
+
 	for _, f := range p.code.ImportedFunctions() {
 		from, name, _ := f.Import()
-		switch want := imported[name]; {
+		want := imported[name]
+		switch {
 		case functionNamed(from, name) == nil:
 			return fmt.Errorf("the module imports %s.%s, which the simulator does not provide; "+
-				"see sim.h",
-				from, name)
+				"see sim.h", from, name)
 		case from == "sim" && typeOf(f) != want:
 			return fmt.Errorf("imported function %s has type (%s); want (%s), as in sim.h", name,
 				typeOf(f), want)
 		}
 	}
+
 	if len(p.code.ImportedMemories()) > 0 {
 		return errors.New("the module imports its memory; it must define its own")
 	}

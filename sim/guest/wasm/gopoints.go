@@ -88,6 +88,7 @@ func (s *goScanner) scanInstruction() {
 		return
 	}
 	operand, _ := binary.Uvarint(s.body[at+1:])
+
 	switch op {
 	case opBlock, opIf:
 		s.depth++
@@ -111,6 +112,7 @@ func (s *goScanner) scanInstruction() {
 			s.points = append(s.points, point{at: at, bulk: true})
 		}
 	}
+
 	s.previous = [2]int{s.previous[1], at}
 }
 
@@ -122,11 +124,15 @@ func (s *goScanner) constantAt(at int) (value uint64, ok bool) {
 }
 
 func (s *goScanner) onEnd() {
-	if s.failed = s.depth == 0; s.failed {
+	s.failed = s.depth == 0
+	if s.failed {
 		return
 	}
-	if s.depth--; s.depth < s.level {
-		s.level, s.segments = s.depth, append(s.segments, s.offset())
+
+	s.depth--
+	if s.depth < s.level {
+		s.level = s.depth
+		s.segments = append(s.segments, s.offset())
 	}
 	if s.depth < s.loop {
 		s.loop = 0

@@ -75,7 +75,8 @@ func (l sectionList) goModule() (m *optimizer.Module, clock int, ok bool) {
 	clock = -1
 	addFunction := func(r *reader) {
 		t := r.number()
-		m.Functions, r.failed = append(m.Functions, int(t)), r.failed || t >= uint64(len(m.Types))
+		m.Functions = append(m.Functions, int(t))
+		r.failed = r.failed || t >= uint64(len(m.Types))
 	}
 	ok = l.each(importSection, func(r *reader) {
 		from := string(r.take(int(r.number())))
@@ -108,7 +109,8 @@ func (l *sectionList) mergeData(size int64) {
 		at := r.number()
 		ok = ok && !r.failed && text[len(text)-len(r.rest)-1]&0x40 == 0 && r.take(1)[0] == opEnd
 		data := r.take(int(r.number()))
-		if ok = ok && at < 1<<31 && int64(at)+int64(len(data)) <= size; ok {
+		ok = ok && at < 1<<31 && int64(at)+int64(len(data)) <= size
+		if ok {
 			memory = append(memory, make([]byte, max(0, int(at)+len(data)-len(memory)))...)
 			copy(memory[at:], data)
 		}

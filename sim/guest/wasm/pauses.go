@@ -63,7 +63,8 @@ func withYieldPoints(code []byte) (changed []byte, ok bool) {
 	if sections.isCommand() {
 		m.yield = sections.importIndex("wasi_snapshot_preview1", "sched_yield")
 	}
-	m.refuel, m.refuelType = m.imports+sections.count(functionSection), sections.count(typeSection)
+	m.refuel = m.imports + sections.count(functionSection)
+	m.refuelType = sections.count(typeSection)
 	m.parameters = sections.parameters()
 	m.work += sections.count(globalSection)
 	m.fuel = m.work + 1
@@ -133,9 +134,11 @@ func (m *meter) instrumentCode(r *reader) []byte {
 		r.failed = r.failed || f.failed
 	}
 	resolveGoCalls(functions)
-	if r.failed = r.failed || len(r.rest) > 0 || len(functions) != len(m.parameters); r.failed {
+	r.failed = r.failed || len(r.rest) > 0 || len(functions) != len(m.parameters)
+	if r.failed {
 		return nil
 	}
+
 	changed := binary.AppendUvarint(make([]byte, 0, size+size/8), uint64(len(functions))+1)
 	var body []byte
 	for index, f := range functions {
@@ -157,12 +160,14 @@ func (m *meter) instrumentCode(r *reader) []byte {
 			m.moves = append(m.moves, move{f.at + p.at + 1, len(body) + 1})
 		}
 		body = append(body, f.body[copied:]...)
+
 		changed = binary.AppendUvarint(changed, uint64(len(body)))
 		for i := first; i < len(m.moves); i++ {
 			m.moves[i].to += len(changed)
 		}
 		changed = append(changed, body...)
 	}
+
 	body = m.refuelBody()
 	return append(binary.AppendUvarint(changed, uint64(len(body))), body...)
 }

@@ -43,7 +43,8 @@ func newCommandPool(r wazero.Runtime, code wazero.CompiledModule) (*commandPool,
 	if err != nil {
 		return nil, err
 	}
-	p.size, p.data = len(i.memory.bytes), bytes.Clone(bytes.TrimRight(i.memory.bytes, "\x00"))
+	p.size = len(i.memory.bytes)
+	p.data = bytes.Clone(bytes.TrimRight(i.memory.bytes, "\x00"))
 	for _, g := range i.globals {
 		p.globals = append(p.globals, g.Get())
 	}

@@ -38,7 +38,8 @@ func simImport(name string) hostFunction {
 			}
 			through := stack[0] - firstRead
 			if through > out.ReadThrough { // ignore reads that are already confirmed
-				out.ReadThrough, out.ReadIndex = through, raft.Index(stack[1])
+				out.ReadThrough = through
+				out.ReadIndex = raft.Index(stack[1])
 			}
 		}
 	case "cut_log":
@@ -61,6 +62,7 @@ func simImport(name string) hostFunction {
 		}
 		return blackBoxImport(name)
 	}
+
 	return func(i *instance, stack []uint64) {
 		if i.server == nil {
 			panic(breach("sim_%s must not be called before start, as from a constructor", name))
@@ -96,7 +98,8 @@ func arm(s *moduleServer, stack []uint64) {
 func install(s *moduleServer, stack []uint64) {
 	out := s.stepForWrite()
 	s.read(stack[0], (*layout.Snapshot)(&out.Snapshot))
-	out.InstallSnapshot, out.DiscardLog = true, uint32(stack[1]) != 0
+	out.InstallSnapshot = true
+	out.DiscardLog = uint32(stack[1]) != 0
 	if s.program.threads { // the module may have reported a commit index beyond an old snapshot
 		out.state.commit = out.Snapshot.Index
 	}

@@ -57,9 +57,9 @@ func open(path string) (guest.Protocol, error) {
 		return guest.Protocol{}, errors.New("not a regular file")
 	case info.Size() > fileMax:
 		return guest.Protocol{}, fmt.Errorf("the module is %d MB; the limit is %d MB",
-			info.Size()>>20,
-			fileMax>>20)
+			info.Size()>>20, fileMax>>20)
 	}
+
 	code, err := os.ReadFile(path)
 	if err != nil {
 		return guest.Protocol{}, err
@@ -68,6 +68,7 @@ func open(path string) (guest.Protocol, error) {
 	if err != nil {
 		return guest.Protocol{}, err
 	}
+
 	sum := fmt.Sprintf("%x", sha256.Sum256(code))
 	if p.isBlackBox() {
 		protocol := p.blackBoxProtocol()

@@ -13,6 +13,7 @@ func Duration(ns int64) string {
 		second      = 1000 * millisecond
 		minute      = 60 * second
 	)
+
 	unit := int64(1)
 	name := " ns"
 	switch {

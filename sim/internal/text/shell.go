@@ -49,11 +49,13 @@ func ShellSplit(line string) (words []string, quote string) {
 			word.WriteString(char)
 			escaped = false
 		case char == `\` && quote != "'":
-			escaped, begun = true, true
+			escaped = true
+			begun = true
 		case char == quote:
 			quote = ""
 		case quote == "" && (char == "'" || char == `"`):
-			quote, begun = char, true
+			quote = char
+			begun = true
 		case quote == "" && strings.Contains(" \t\n", char):
 			if begun {
 				words = append(words, word.String())

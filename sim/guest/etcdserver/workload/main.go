@@ -141,6 +141,7 @@ func write(ctx context.Context, c *etcd.Client) {
 	} else if *oldReads && rand.IntN(4) == 0 {
 		ops = append(ops, etcd.OpGet("other", etcd.WithRev(max(1, before-rand.Int64N(10)))))
 	}
+
 	response, err := c.Txn(ctx).Then(ops...).Commit()
 	if errors.Is(err, rpctypes.ErrCompacted) {
 		reject(event)
@@ -152,6 +153,7 @@ func write(ctx context.Context, c *etcd.Client) {
 	if deletion != nil && deletion.Deleted == 0 {
 		return
 	}
+
 	revision := response.Header.Revision
 	if revision <= before {
 		log.Fatalf("a write has revision %d, after one with revision %d", revision, before)
@@ -160,6 +162,7 @@ func write(ctx context.Context, c *etcd.Client) {
 	known.Lock()
 	known.revision = max(known.revision, revision)
 	known.Unlock()
+
 	if deletion != nil && *compaction == "deletes" && rand.IntN(4) == 0 { // the only writer waits
 		compactAt(ctx, c, revision, etcd.WithCompactPhysical())
 	}

@@ -30,7 +30,9 @@ type node struct {
 
 // newCluster returns three servers connected by TCP, and a function that shuts them down.
 func newCluster(n network) (n1, n2, n3 *node, end func()) {
-	n1, n2, n3 = newServer("n1", n), newServer("n2", n), newServer("n3", n)
+	n1 = newServer("n1", n)
+	n2 = newServer("n2", n)
+	n3 = newServer("n3", n)
 	watchdog := time.AfterFunc(time.Minute, func() {
 		panic("timed out after a minute waiting for a step that occurs with hashicorp/raft v1.7.3")
 	})

@@ -128,7 +128,8 @@ func stream(ctx context.Context, server int, verb string, body any) (response, e
 // because it could otherwise be stored twice.
 func Put(ctx context.Context, server int, key, value string) error {
 	id := nats.Header{nats.MsgIdHdr: {strings.TrimRight(value, "x")}}
-	_, err := send(ctx, server, "app", &nats.Msg{Subject: "kv." + key, Header: id, Data: []byte(value)})
+	_, err := send(ctx, server, "app",
+		&nats.Msg{Subject: "kv." + key, Header: id, Data: []byte(value)})
 	if key == "simprobe" && errors.Is(err, nats.ErrNoResponders) {
 		history, _ := strconv.Atoi(os.Getenv("HISTORY"))
 		c := config{Name: "KV", Subjects: []string{"kv.>"}, Replicas: 3, History: history}

@@ -25,7 +25,8 @@ func blockedGoroutines() string {
 	var places []string
 	for i := range records[:min(count, len(records))] {
 		if place := describeStack(records[i].Stack()); place != "" {
-			if counts[place]++; counts[place] == 1 {
+			counts[place]++
+			if counts[place] == 1 {
 				places = append(places, place)
 			}
 		}

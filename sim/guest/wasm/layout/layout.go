@@ -113,7 +113,8 @@ func flag(v *codec, value *bool) {
 func (v *codec) pointer(count, size int) (at uint32, _ int) {
 	word := uint64(count)<<32 | uint64(v.end)
 	v.word(&word)
-	at, count = uint32(word), int(word>>32)
+	at = uint32(word)
+	count = int(word >> 32)
 	if v.writes {
 		v.end += uint32(padded(count * size))
 	} else if uint64(count)*uint64(size) > uint64(len(v.memory)) {

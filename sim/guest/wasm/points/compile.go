@@ -35,11 +35,13 @@ func (p *instrumenter) compile(arguments []string) ([]string, error) {
 	if output < 0 || output+1 == len(arguments) {
 		return nil, fmt.Errorf("the compiler was called without -o: %q", arguments)
 	}
+
 	// The go command removes this directory and trims its name from the compiled output.
 	dir := filepath.Join(filepath.Dir(arguments[output+1]), "points")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
+
 	for i, path := range arguments {
 		if !strings.HasSuffix(path, ".go") {
 			continue
@@ -56,6 +58,7 @@ func (p *instrumenter) compile(arguments []string) ([]string, error) {
 			return nil, err
 		}
 	}
+
 	own := filepath.Join(dir, "sim__points.go")
 	return append(arguments, own), os.WriteFile(own, p.supportFile(), 0o644)
 }

@@ -128,24 +128,28 @@ func choose(packages, patterns []string) (chosen []string, err error) {
 		return nil, err
 	}
 	excluded = append(excluded, blackBoxPackage, serverPackage, threadsPackage)
+
 	for _, pattern := range patterns {
 		pattern = strings.TrimSpace(pattern)
 		named, err := list(pattern)
 		if err != nil {
 			return nil, err
 		}
+
 		named = slices.DeleteFunc(named, func(path string) bool {
 			return !slices.Contains(packages, path)
 		})
 		if len(named) == 0 {
 			return nil, fmt.Errorf("%w %s", errNotImported, pattern)
 		}
+
 		named = slices.DeleteFunc(named, func(path string) bool {
 			return slices.Contains(excluded, path)
 		})
 		if len(named) == 0 {
 			return nil, fmt.Errorf("%s %w", pattern, errUsedByPoints)
 		}
+
 		chosen = append(chosen, named...)
 	}
 	return chosen, nil

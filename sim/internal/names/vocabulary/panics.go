@@ -17,6 +17,7 @@ func PanicText(text string) string {
 	if display := translate(text, panics); display != text {
 		return display
 	}
+
 	output, message := "", text
 	if i := strings.LastIndex(text, "; "); i >= 0 {
 		output = text[:i+2]
@@ -31,6 +32,7 @@ func PanicText(text string) string {
 		message = args[0]
 		details = append(details, "using "+args[1]+" of at most "+args[2]+" MB of memory")
 	}
+
 	display := translate(translate(message, misuses), formerMisuses)
 	if display == message {
 		return text

@@ -73,6 +73,7 @@ func (c *Case) failovers(t *testing.T, runs int, fault string, set ...string) []
 		"num_clients=0", "until_leader=true", "duration=10m",
 		fmt.Sprintf(`fault=[{at = %q, node = "leader", %s}]`, at, fault),
 	}, set...))
+
 	var all []vtime.Duration
 	l := lab.Lab{Unread: lab.Unread{Hash: true, Marks: true}}
 	for seed := range uint64(runs) {
@@ -85,6 +86,7 @@ func (c *Case) failovers(t *testing.T, runs int, fault string, set ...string) []
 				elected = r.At
 			}
 		})
+
 		if r.Violation != nil || began == 0 {
 			t.Fatalf("%v, seed %d: fault at %v, violation %v", set, seed+1, began, r.Violation)
 		}
@@ -92,6 +94,7 @@ func (c *Case) failovers(t *testing.T, runs int, fault string, set ...string) []
 			all = append(all, elected.Sub(began))
 		}
 	}
+
 	slices.Sort(all)
 	return all
 }

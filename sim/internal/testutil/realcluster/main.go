@@ -55,6 +55,7 @@ func main() {
 			log.Fatalf("the event %s requires etcd", name)
 		}
 	}
+
 	// After a signal, the trials stop their servers before the program exits.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -138,7 +138,8 @@ func observe(how string, seq uint64, data string) {
 	if old, ok := sequences[data]; ok && old != seq {
 		log.Fatalf("duplicated message: %s was at %d, and is now %s at %d", data, old, how, seq)
 	}
-	messages[seq], sequences[data] = data, seq
+	messages[seq] = data
+	sequences[data] = seq
 }
 
 // consume checks the messages that a new ordered consumer delivers, starting at next. It ends after
@@ -156,6 +157,7 @@ func consume(ctx context.Context, js jetstream.JetStream, next, last uint64) (ui
 		return next, err
 	}
 	defer it.Stop()
+
 	for ; ctx.Err() == nil && (last == 0 || next <= last); next++ {
 		m, err := it.Next(jetstream.NextMaxWait(timeout))
 		if err != nil {
@@ -165,6 +167,7 @@ func consume(ctx context.Context, js jetstream.JetStream, next, last uint64) (ui
 		if err != nil {
 			log.Fatal(err)
 		}
+
 		if seq := meta.Sequence.Stream; seq != next {
 			if info := c.CachedInfo(); info != nil && info.Cluster != nil {
 				log.Printf("the consumer is on %s", info.Cluster.Leader)

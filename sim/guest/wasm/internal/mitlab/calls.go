@@ -54,12 +54,14 @@ func (f function) callFor(message reflect.Value, args ...any) results {
 	if !f.value.IsValid() {
 		fail("api", "the solution lacks the lab's %s method", f.name)
 	}
+
 	t := f.value.Type()
 	passed := lab.Arguments[f.name]
 	in := make([]reflect.Value, t.NumIn())
 	if t.IsVariadic() && len(in) > len(args) {
 		in = in[:len(in)-1]
 	}
+
 	for i := range in {
 		var known reflect.Value
 		if i < len(passed) && len(in)-i > len(args) {
@@ -71,6 +73,7 @@ func (f function) callFor(message reflect.Value, args ...any) results {
 				known = reflect.Value{} // it is among args
 			}
 		}
+
 		next := slices.IndexFunc(args, func(a any) bool { return fits(reflect.TypeOf(a), t.In(i)) })
 		switch {
 		case known.IsValid() && known.CanConvert(t.In(i)):
@@ -82,6 +85,7 @@ func (f function) callFor(message reflect.Value, args ...any) results {
 			in[i] = reflect.Zero(t.In(i))
 		}
 	}
+
 	if len(args) > 0 {
 		fail("api", "%s has the type %v, which has no parameter for the lab's argument of type %T",
 			f.name, t, args[0])

@@ -29,9 +29,11 @@ type Loop struct {
 // Next returns the state after one more iteration.
 func (l Loop) Next() Loop {
 	isBusy := l.fast >= busyAfter
-	if l.count++; l.count < busySample || l.count < loopSample && !isBusy || self == nil {
+	l.count++
+	if l.count < busySample || l.count < loopSample && !isBusy || self == nil {
 		return l
 	}
+
 	isFast := time.Now().UnixNano()-l.sampled < int64(l.count)*int64(fastIteration)
 	switch {
 	case isBusy && isFast:
@@ -41,7 +43,9 @@ func (l Loop) Next() Loop {
 	case !isBusy:
 		l.fast = 0
 	}
-	l.count, l.sampled = 0, time.Now().UnixNano()
+
+	l.count = 0
+	l.sampled = time.Now().UnixNano()
 	return l
 }
 

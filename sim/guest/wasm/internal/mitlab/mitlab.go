@@ -114,7 +114,8 @@ func start(config *blackbox.Config) blackbox.Server {
 	go s.service.read(applyCh)
 	s.raft = function{"Make", reflect.ValueOf(lab.Make)}.call(peers.Interface(), s.me,
 		persister.Interface(), applyCh.Interface()).object()
-	s.getState, s.start = methodOf(s.raft, "GetState"), methodOf(s.raft, "Start")
+	s.getState = methodOf(s.raft, "GetState")
+	s.start = methodOf(s.raft, "Start")
 	close(s.made)
 	go s.reportRoles()
 	s.pollRole()

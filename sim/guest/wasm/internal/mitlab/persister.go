@@ -55,7 +55,10 @@ type labPersister interface {
 func (d *disk) setFile(file []byte) {
 	if len(file) > 0 {
 		end := 4 + binary.LittleEndian.Uint32(file)
-		d.file, d.state, d.snapshot, d.used = file, file[4:end], file[end:], true
+		d.file = file
+		d.state = file[4:end]
+		d.snapshot = file[end:]
+		d.used = true
 	}
 }
 

@@ -29,10 +29,13 @@ func prepareService(t reflect.Type) {
 	}
 	m := &applyMsg
 	m.typ = t
-	m.commandValid, m.command = index("CommandValid"), index("Command")
+	m.commandValid = index("CommandValid")
+	m.command = index("Command")
 	m.commandIndex = index("CommandIndex")
-	m.snapshotValid, m.snapshot = index("SnapshotValid"), index("Snapshot")
-	m.snapshotTerm, m.snapshotIndex = index("SnapshotTerm"), index("SnapshotIndex")
+	m.snapshotValid = index("SnapshotValid")
+	m.snapshot = index("Snapshot")
+	m.snapshotTerm = index("SnapshotTerm")
+	m.snapshotIndex = index("SnapshotIndex")
 }
 
 // indirect returns the type that t points to, or t if it is not a pointer.
@@ -51,7 +54,8 @@ type delivery struct {
 
 // identify reports false for a message that the tester ignores.
 func identify(m reflect.Value) (d delivery, ok bool) {
-	if m = reflect.Indirect(m); !m.IsValid() {
+	m = reflect.Indirect(m)
+	if !m.IsValid() {
 		return d, false
 	}
 	isSet := func(field []int) bool { return field != nil && m.FieldByIndex(field).Bool() }

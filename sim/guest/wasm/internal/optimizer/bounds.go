@@ -81,7 +81,8 @@ func (in instruction) overwrites() (b base, ok bool) {
 func (e *emitter) base(n *node, code []instruction) {
 	b := code[0].base
 	end := code[0].n
-	switch bound := e.checked.bounds[b]; {
+	bound := e.checked.bounds[b]
+	switch {
 	case b == baseFrame || b == baseZero:
 		if bound == 0 {
 			e.check(b, e.limits[b])
@@ -103,6 +104,7 @@ func (e *emitter) base(n *node, code []instruction) {
 			e.check(b, certain)
 		}
 	}
+
 	e.ops(op(opLocalGet, e.local(b)))
 }
 

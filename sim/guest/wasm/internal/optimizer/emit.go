@@ -35,10 +35,12 @@ func (m *Module) emit(f *function) []byte {
 	e.resume = e.newLocal()
 	s := simplifier{Module: m, temporary: e.newLocal()}
 	e.newLocal()
+
 	nodes := nodesOf(f)
 	start := &node{next: nodes[0]} // stays first, whereas arrange may put another entry first
 	nodes[0].entry = nil
 	items := append([]item{{node: start}}, arrange(nodes[:len(f.entries)])...)
+
 	each(items, func(n *node) {
 		n.code = s.simplify(n.code)
 		e.measure(n)
@@ -46,6 +48,7 @@ func (m *Module) emit(f *function) []byte {
 	if _, used := e.limits[baseFrame]; used {
 		e.limits[baseFrame] -= e.lowestSP
 	}
+
 	e.checked.bounds = map[base]int64{}
 	e.ops(f.preamble...)
 	e.prologue()
@@ -56,6 +59,7 @@ func (m *Module) emit(f *function) []byte {
 	if e.failed {
 		return nil
 	}
+
 	body := binary.AppendUvarint(nil, uint64(len(f.locals)-1))
 	for _, t := range f.locals[1:] {
 		body = append(body, 1, t)
@@ -129,11 +133,13 @@ func (e *emitter) items(items []item, inLoop bool) {
 			e.open(opBlock, it.node)
 		}
 	}
+
 	resumes := slices.ContainsFunc(entries, func(r route) bool { return r.via != items[0].node })
 	e.checkBases(items, inLoop, resumes)
 	if resumes {
 		e.dispatch(entries, items[0].node)
 	}
+
 	for i, it := range items {
 		if labeled[i] {
 			e.land()
@@ -146,6 +152,7 @@ func (e *emitter) items(items []item, inLoop bool) {
 			e.node(it.node, following, i+1 < len(items) && labeled[i+1])
 			continue
 		}
+
 		e.open(opLoop, it.node)
 		e.merge(nil)
 		e.items(it.body, true)
@@ -229,6 +236,7 @@ func (e *emitter) node(n, following *node, isLabeled bool) {
 	if n.entry != nil {
 		e.ops(op(opI32Const, 0), op(opLocalSet, e.resume))
 	}
+
 	taken := n.taken
 	next := n.next
 	code := n.code
@@ -240,9 +248,11 @@ func (e *emitter) node(n, following *node, isLabeled bool) {
 			code = append(code, op(opI32Eqz, 0))
 		}
 	}
+
 	for i := range code {
 		e.instruction(n, code, i)
 	}
+
 	if taken != nil {
 		e.branch(opBrIf, taken)
 	}

@@ -41,7 +41,8 @@ func reachable(entries []entry) (blocks []*block) {
 	seen := map[*block]bool{}
 	add := func(b *block) {
 		if b != nil && !seen[b] {
-			seen[b], blocks = true, append(blocks, b)
+			seen[b] = true
+			blocks = append(blocks, b)
 		}
 	}
 	for _, e := range entries {

@@ -241,7 +241,8 @@ func (d *decoder) instruction() instruction {
 	case c == opF64Const:
 		in.n = int64(binary.LittleEndian.Uint64(d.take(8)))
 	case c == opTruncSat>>8:
-		switch in.op = opTruncSat + opcode(d.below(0x100)); in.op {
+		in.op = opTruncSat + opcode(d.below(0x100))
+		switch in.op {
 		case opMemoryCopy:
 			d.take(2)
 		case opMemoryFill:
@@ -263,6 +264,7 @@ func encode(code []byte, in instruction) []byte {
 		code = append(code, byte(in.op>>8))
 	}
 	code = append(code, byte(in.op))
+
 	switch c := in.op; {
 	case c >= opBlock && c <= opIf:
 		return append(code, typeNone)

@@ -43,7 +43,8 @@ func nodesOf(f *function) []*node {
 		return byBlock[b]
 	}
 	for i, b := range blocks {
-		nodes[i].taken, nodes[i].next = skipEmpty(b.taken), skipEmpty(b.next)
+		nodes[i].taken = skipEmpty(b.taken)
+		nodes[i].next = skipEmpty(b.next)
 	}
 	return nodes
 }
@@ -80,6 +81,7 @@ func (a *arranger) visit(n *node) {
 	n.pending = true
 	height := len(a.stack)
 	a.stack = append(a.stack, n)
+
 	successors := [...]*node{n.taken, n.next} // the one that is visited last is placed first
 	if n.taken != nil && !n.taken.cold && n.next.cold {
 		successors = [...]*node{n.next, n.taken}
@@ -98,6 +100,7 @@ func (a *arranger) visit(n *node) {
 	if n.low != n.index {
 		return
 	}
+
 	component := a.stack[height:]
 	a.stack = a.stack[:height:height]
 	for _, member := range component {
@@ -107,6 +110,7 @@ func (a *arranger) visit(n *node) {
 		a.items = append(a.items, item{node: n})
 		return
 	}
+
 	for _, member := range component {
 		member.index = 0
 	}

@@ -47,15 +47,19 @@ func Optimize(m *Module, forEach func(n int, do func(i int))) (replaced int) {
 	forEach(len(functions), func(i int) {
 		index := m.imports() + i
 		f := m.parse(index, m.Bodies[i])
-		functions[i], panics[index] = f, f != nil && (!f.returns || isFatal(m.Names[index]))
+		functions[i] = f
+		panics[index] = f != nil && (!f.returns || isFatal(m.Names[index]))
 	})
+
 	bodies := make([][]byte, len(functions))
 	forEach(len(functions), func(i int) {
 		if f := functions[i]; f != nil {
 			f.cutAfterPanics(panics)
-			bodies[i], functions[i] = m.emit(f), nil // the graphs take most of the memory
+			bodies[i] = m.emit(f)
+			functions[i] = nil // the graphs take most of the memory
 		}
 	})
+
 	for i, body := range bodies {
 		if body != nil {
 			m.Bodies[i] = body

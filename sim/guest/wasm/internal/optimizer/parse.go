@@ -104,6 +104,7 @@ func (p *parser) parseFrame() bool {
 	if !p.acceptReloadSP() {
 		return false
 	}
+
 	blocks := 0
 	for ; ; blocks++ {
 		p.hasLoop = p.hasLoop || blocks <= 1 && p.accept(op(opLoop, 0)) != nil
@@ -111,6 +112,7 @@ func (p *parser) parseFrame() bool {
 			break
 		}
 	}
+
 	count := p.table[len(p.table)-1] + 1
 	tail := []instruction{op(opUnreachable, 0), op(opEnd, 0)}
 	if blocks == count+1 {
@@ -119,11 +121,20 @@ func (p *parser) parseFrame() bool {
 	if p.hasLoop {
 		tail = slices.Insert(tail, 0, op(opEnd, 0))
 	}
-	if blocks != count && blocks != count+1 || len(p.rest) < len(tail)+3 ||
-		p.accept(op(opLocalGet, localPC), op(opBrTable, anything), op(opEnd, 0)) == nil ||
-		!slices.Equal(p.rest[len(p.rest)-len(tail):], tail) {
+
+	if blocks != count && blocks != count+1 {
 		return false
 	}
+	if len(p.rest) < len(tail)+3 {
+		return false
+	}
+	if p.accept(op(opLocalGet, localPC), op(opBrTable, anything), op(opEnd, 0)) == nil {
+		return false
+	}
+	if !slices.Equal(p.rest[len(p.rest)-len(tail):], tail) {
+		return false
+	}
+
 	p.rest = p.rest[:len(p.rest)-len(tail)]
 	for range count {
 		p.segments = append(p.segments, new(block))
@@ -143,6 +154,7 @@ func (p *parser) parseNext() {
 			return
 		}
 	}
+
 	if m := p.accept(op(opI32Const, anything), op(opLocalSet, localPC),
 		op(opBr, p.loopDepth())); m != nil {
 		p.require(p.hasLoop && m[0].n >= 0 && m[0].n < int64(len(p.table)))
@@ -151,11 +163,13 @@ func (p *parser) parseNext() {
 		}
 		return
 	}
+
 	if p.accept(op(opI32Const, 0), op(opReturn, 0)) != nil {
 		p.returns = true
 		p.finish(op(opGoReturn, p.sp))
 		return
 	}
+
 	in := p.rest[0]
 	p.rest = p.rest[1:]
 	switch in.op {
@@ -238,6 +252,7 @@ const frameMax = 64 << 10
 func (p *parser) moveSP(by int64) {
 	p.sp += by
 	p.require(p.sp >= -frameMax && p.sp <= frameMax)
+
 	p.pushed = by == -8 && len(p.rest) > 2 && p.rest[0] == op(opLocalGet, localSP) &&
 		p.rest[1].op == opI64Const && p.rest[2] == op(opI64Store, 0)
 	if p.pushed && p.segment > 0 && p.current == p.segments[p.segment] && p.current.code == nil {
@@ -296,7 +311,8 @@ func (p *parser) parseCall(call instruction) {
 		return // the callee does not use Go's calling convention
 	}
 	p.require(p.pushed)
-	p.sp, p.pushed = p.sp+8, false // the callee pops the return address
+	p.sp += 8 // the callee pops the return address
+	p.pushed = false
 	unwindDepth := p.loopDepth()
 	if p.hasLoop {
 		unwindDepth++

@@ -173,6 +173,7 @@ func (s *simplifier) rebase(address operand, access instruction) int64 {
 	default:
 		return offset
 	}
+
 	*in = instruction{opBase, from, offset + access.op.width()}
 	if from == baseFrame {
 		return frameOffset + offset

@@ -103,7 +103,8 @@ func codecOf(t reflect.Type) *codec {
 	c := codecs[t]
 	if c == nil {
 		c = new(codec)
-		c.encoder, codecs[t] = gob.NewEncoder(&c.out), c
+		c.encoder = gob.NewEncoder(&c.out)
+		codecs[t] = c
 	}
 	return c
 }

@@ -31,7 +31,8 @@ func Prepare(t reflect.Type) {
 	c.in.Reset(append(stream, data...))
 	c.decoder = gob.NewDecoder(&c.in)
 	if c.decoder.DecodeValue(reflect.New(t)) == nil {
-		c.number, prepared = len(prepared), append(prepared, c)
+		c.number = len(prepared)
+		prepared = append(prepared, c)
 	}
 }
 

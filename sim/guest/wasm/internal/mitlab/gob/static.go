@@ -9,12 +9,13 @@ const depthMax = 32
 // the value's static type determine which descriptions it needs. For any other concrete type, gob
 // may write a description in the middle of the value, and omits it the next time.
 func isStatic(v reflect.Value, depth int) bool {
-	switch t := v.Type(); {
-	case isBasic(t):
+	if isBasic(v.Type()) {
 		return true
-	case depth == depthMax:
+	}
+	if depth == depthMax {
 		return false
 	}
+
 	switch v.Kind() {
 	case reflect.Interface:
 		return v.IsNil() || isBasic(v.Elem().Type())
