@@ -108,6 +108,7 @@ func (v *savedScenarios) report(t *testing.T, hasFailed bool) bool {
 		}
 		return false
 	}
+
 	for _, path := range failFilesOf(t) {
 		if !slices.Contains(v.failFiles, path) {
 			os.Remove(path) // it describes the draw, which was not used

@@ -36,6 +36,7 @@ func (f failureDir) recheck(t *testing.T, s scenario.Resolved, path string, budg
 	t.Helper()
 	r := verify(s.Scenario, lab.Controls{})
 	isHidden := r.IsKnownFailure()
+
 	var searched replay.Outcome
 	if r.difference == nil && replay.NeedsSearch(s.Scenario, s.Saved, &r.Result) {
 		searched = replay.Search(s.Scenario, s.Saved, &r.Result, budget)
@@ -48,6 +49,7 @@ func (f failureDir) recheck(t *testing.T, s scenario.Resolved, path string, budg
 	}
 	r.Saved = searched.Compare(s.Saved, &r.Result)
 	r.OtherFailures = searched.Others
+
 	switch {
 	case !r.passed():
 		t.Error(r.report(path, s.Cluster.Server.Protocol, elsewhere(testCommand(t))))

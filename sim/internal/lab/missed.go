@@ -67,6 +67,7 @@ func (f *missFinder) place(key string) Stop {
 	case "expect.max_cost.catch_up":
 		return f.longestLag()
 	}
+
 	for _, m := range e.AtMost {
 		if key == "expect.at_most."+m.Mark.String() {
 			return f.markTooMany(m.Mark, m.Times)
@@ -134,6 +135,7 @@ func (f *missFinder) slowRequest(limit vtime.Duration) Stop {
 			slow = append(slow, due[request])
 		}
 	})
+
 	if len(slow) == 0 {
 		return Stop{}
 	}

@@ -29,6 +29,7 @@ func (l *Lab) watch(scenario string, seed uint64, run func() record.Ending) reco
 		defer l.watchdogCall.EndRun()
 		return run()
 	}
+
 	var ending record.Ending
 	watchdog.DoCore(func(c *watchdog.Call) {
 		l.watchdogCall = c

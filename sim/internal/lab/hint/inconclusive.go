@@ -55,15 +55,18 @@ type election struct {
 // of the latest leader.
 func (r *Run) slowsLeader(i int) bool {
 	f := &r.Faults[i]
-	if f.Kind != record.FaultBegan || f.Verb != record.SlowDisk && f.Verb != record.StallDisk {
+	slowsDisk := f.Verb == record.SlowDisk || f.Verb == record.StallDisk
+	if f.Kind != record.FaultBegan || !slowsDisk {
 		return false
 	}
+
 	end := uint64(math.MaxUint64)
 	for _, later := range r.Faults[i+1:] {
 		if later.Kind == record.FaultEnded && later.Number == f.Number {
 			end = min(end, later.Event)
 		}
 	}
+
 	for j, e := range r.Watch.elections {
 		isReplaced := j+1 < len(r.Watch.elections) && r.Watch.elections[j+1].event < f.Event
 		if !isReplaced && e.event < end && f.Servers.Has(e.leader) {

@@ -71,7 +71,9 @@ func filesBelow(dir *files.Node, path string, seen map[*files.Node]string) (all 
 		case seen[n] != "":
 			f.Target = seen[n]
 		default:
-			seen[n], f.Size, f.Data = f.Path, n.Size(), n.Pages
+			seen[n] = f.Path
+			f.Size = n.Size()
+			f.Data = n.Pages
 		}
 		all = append(append(all, f), filesBelow(n, f.Path, seen)...)
 	}

@@ -126,7 +126,8 @@ func (d *description) fields(r *request, b bindings) []string {
 		target = withExpected(target, b.expected)
 		body = withExpected(body, b.expected)
 	}
-	target, body = b.expand(target), b.expand(body)
+	target = b.expand(target)
+	body = b.expand(body)
 	switch r.method {
 	case methodFunction:
 		return []string{r.method, target, strconv.Itoa(b.i), strconv.Itoa(b.j)}

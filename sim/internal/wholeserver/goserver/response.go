@@ -147,6 +147,7 @@ func (d *description) classify(action record.Action, r response) (_ record.Outco
 	case r.status == "ok":
 		return record.OK, r.text
 	}
+
 	if value := findValue(r.text); value != "" && d.isSuccess(r) {
 		return d.exactValue(r, value)
 	}

@@ -182,7 +182,8 @@ func (p *Process) describe(a []uint64) errno {
 	case pipeReader, pipeWriter:
 		b[flagsOffset] = flagNonblock // WASI has no type for a pipe
 	default:
-		b[0], b[flagsOffset] = typeSocket, flagNonblock
+		b[0] = typeSocket
+		b[flagsOffset] = flagNonblock
 	}
 	return 0
 }

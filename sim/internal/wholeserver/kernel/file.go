@@ -248,16 +248,19 @@ func (f *file) writeAt(b []byte, offset int64) (int, errno) {
 	case !f.isAligned(b, offset):
 		return 0, errInvalid
 	}
+
 	size, err := p.admitWrite(f.node, offset, len(b))
 	if err != 0 {
 		return 0, err
 	}
-	b, end := b[:size], offset+int64(size)
+	b = b[:size]
+	end := offset + int64(size)
 	if err := p.Files.Write(f.node, b, offset); err != 0 || len(b) == 0 {
 		return 0, errno(err)
 	}
 	p.updateMappings(f.node, offset, end)
 	p.changed("write", f.node, len(b), 0)
+
 	if f.flags&openSync != 0 {
 		err = f.syncAndWait(offset, end, files.Everything)
 	} else if f.flags&openDataSync != 0 {
@@ -311,12 +314,14 @@ func (f *file) allocate(a []uint64) errno {
 			return p.diskError("preallocation", n.Path, errno(err))
 		}
 	}
+
 	if end := min(to, n.Size()); operation != 0 && from < end {
 		p.writeBackFile(n)
 		p.Files.Zero(n, from, end)
 		p.updateMappings(n, from, end)
 		p.changed("write", n, int(end-from), 0)
 	}
+
 	if mode&keepSize != 0 || to <= n.Size() || p.HasEnded() {
 		return 0
 	}

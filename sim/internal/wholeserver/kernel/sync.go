@@ -27,7 +27,8 @@ func (s *pendingSync) read([]byte) (int, errno) {
 func (s *pendingSync) finish() {
 	s.done = true
 	if s.failures != nil && *s.reported != *s.failures {
-		*s.reported, s.err = *s.failures, errIO
+		*s.reported = *s.failures
+		s.err = errIO
 	}
 }
 

@@ -16,7 +16,9 @@ func (l *Log) addUnacceptedSizes(all *caveats) {
 			accepted = max(accepted, vocabulary.ValueSize(r.Value), vocabulary.ValueSize(r.Read))
 		}
 	}
-	attempts, largest := 0, 0
+
+	attempts := 0
+	largest := 0
 	for _, r := range l.requests {
 		size := vocabulary.ValueSize(r.Value)
 		if r.received && size > max(vocabulary.OrdinarySizeMax, 2*accepted) {

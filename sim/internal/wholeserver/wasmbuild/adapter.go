@@ -92,6 +92,7 @@ func (b *builder) buildAdapter(patterns string) (entry string, err error) {
 	if b.packages, err = b.list(nil, "-deps", b.Package); err != nil {
 		return "", err
 	}
+
 	i := slices.IndexFunc(b.packages, func(p *goPackage) bool {
 		return slices.Contains(adapterPackages, p.ImportPath)
 	})
@@ -102,6 +103,7 @@ func (b *builder) buildAdapter(patterns string) (entry string, err error) {
 		return "", fmt.Errorf("cannot find package %s: in %s, run go mod edit -require "+
 			"raftkv@v0.0.0 -replace raftkv=PATH/TO/CLONE", b.packages[i].ImportPath, b.Dir)
 	}
+
 	entry, err = b.fill(func(module string) error {
 		if patterns != "" {
 			return b.runPoints(patterns, module)

@@ -84,12 +84,14 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 		}
 	}
 	state.original = map[string]string{}
+
 	for state.next < len(targets) {
 		if state.isOptional && targets[state.next].os != "linux" {
 			state.isOptional = false
 			state.platform = ""
 			return true, nil
 		}
+
 		args := []string{"-find", p.ImportPath}
 		if state.isOptional && len(state.stubs) > 0 {
 			args = slices.Insert(args, 0, "-tags="+b.Tags+",wasip1")
@@ -99,6 +101,7 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 			return false, err
 		}
 		state.next++
+
 		files := ownFiles(found[0])
 		isOld := slices.ContainsFunc(append(state.tried, state.native), func(old []string) bool {
 			return slices.Equal(old, files)
@@ -112,6 +115,7 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 			return true, b.selectFiles(p, state, files)
 		}
 	}
+
 	ok = state.mayRevert
 	state.mayRevert = false
 	state.platform = ""
@@ -153,12 +157,15 @@ func (b *builder) selectFiles(p *goPackage, state *port, files []string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range state.native {
-		if path := filepath.Join(dir, name); !slices.Contains(files, name) {
+		if !slices.Contains(files, name) {
+			path := filepath.Join(dir, name)
 			state.original[path] = b.overlay[path]
 			b.overlay[path] = ""
 		}
 	}
+
 	for _, name := range files {
 		if slices.Contains(state.native, name) {
 			continue
@@ -190,7 +197,8 @@ func (b *builder) portFailed(failed *compileError) (err error) {
 					return err
 				}
 			}
-			if ok = ported[p]; ok {
+			if ported[p] {
+				ok = true
 				break
 			}
 		}

@@ -54,7 +54,9 @@ func (c *content) apply(w *write, twin *content) {
 		c.clearTail(twin)
 		return
 	}
-	for offset, data := w.offset, w.data; len(data) > 0; {
+
+	offset := w.offset
+	for data := w.data; len(data) > 0; {
 		n := copy(c.ownPage(offset/PageSize, twin)[offset%PageSize:], data)
 		offset += int64(n)
 		data = data[n:]
@@ -157,7 +159,8 @@ func (n *Node) Read(b []byte, offset int64) int {
 		} else {
 			clear(part)
 		}
-		offset, rest = offset+int64(len(part)), rest[len(part):]
+		offset += int64(len(part))
+		rest = rest[len(part):]
 	}
 	return len(b)
 }
@@ -229,8 +232,10 @@ func (s *System) issue(file *Node, w write) Error {
 	if err := checkRange(file, w.offset, len(w.data)); err != 0 {
 		return err
 	}
+
 	s.writes++
-	w.number, w.at = s.writes, s.clock.Now()
+	w.number = s.writes
+	w.at = s.clock.Now()
 	switch {
 	case w.data == nil:
 		w.follows = s.log(change{replaced: []entry{{dir: file}}, isTruncation: true})
@@ -247,6 +252,7 @@ func (s *System) issue(file *Node, w write) Error {
 	if w.data == nil || w.end() > file.Size() {
 		file.resized = w.follows
 	}
+
 	before := file.footprint()
 	file.current.apply(&w, &file.durable)
 	if file.hasFailedData && w.data != nil {
@@ -255,6 +261,7 @@ func (s *System) issue(file *Node, w write) Error {
 	s.pages += file.footprint() - before
 	file.Modified = s.clock.WallClock()
 	s.setUnsynced(file, append(file.unsynced, w), w.cost())
+
 	s.commitExpired()
 	s.writeBack(file, w.at-WriteBackDelay)
 	s.limitDirtyData()

@@ -108,6 +108,7 @@ func (s *System) persistRange(sync Sync) {
 		}
 	}
 	s.commit(follows)
+
 	var rest []write
 	for _, w := range file.unsynced {
 		if !covers(&w) {
@@ -136,7 +137,8 @@ func (s *System) persistTruncation(file *Node) {
 	for i := at - 1; i >= 0; i-- {
 		if w := earlier[i].within(0, pageEnd(size)); len(w.data) > 0 {
 			w.keepsSize = true
-			kept, cost = kept-1, cost+w.cost()
+			kept--
+			cost += w.cost()
 			earlier[kept] = w
 		}
 	}

@@ -128,7 +128,9 @@ type entry struct {
 func New(clock Clock) *System {
 	s := &System{clock: clock, OpenNodes: func() []*Node { return nil }}
 	s.Root = s.newNode(Directory | 0o755)
-	s.Root.Path, s.Root.parent, s.Root.Links = "/", s.Root, 1
+	s.Root.Path = "/"
+	s.Root.parent = s.Root
+	s.Root.Links = 1
 	return s
 }
 
@@ -173,7 +175,8 @@ func (e entry) apply() {
 		delete(e.dir.entries, e.name)
 		return
 	}
-	e.dir.entries[e.name], e.node.parent = e.node, e.dir
+	e.dir.entries[e.name] = e.node
+	e.node.parent = e.dir
 	e.node.Links++
 	e.node.setPath(e.path())
 }

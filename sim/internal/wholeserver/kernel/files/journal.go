@@ -28,7 +28,8 @@ type change struct {
 // log adds a change to the journal, and returns its number.
 func (s *System) log(c change) uint64 {
 	s.changes++
-	c.number, c.at = s.changes, s.clock.Now()
+	c.number = s.changes
+	c.at = s.clock.Now()
 	c.followsAll = c.followsAll || !s.StrictDirectories
 	s.journal = append(s.journal, c)
 	return c.number
@@ -44,9 +45,11 @@ func (s *System) changeNames(c change, entries ...entry) {
 		old := e.dir.entries[e.name]
 		c.replaced = append(c.replaced, entry{e.dir, e.name, old})
 		e.apply()
-		e.dir.edited, e.dir.Modified = number, s.clock.WallClock()
+		e.dir.edited = number
+		e.dir.Modified = s.clock.WallClock()
 		if old != nil {
-			old.relinked, c.followsDirectory = number, c.followsDirectory || old.IsDir()
+			old.relinked = number
+			c.followsDirectory = c.followsDirectory || old.IsDir()
 		}
 		if n := e.node; n != nil {
 			n.created = cmp.Or(n.created, number)
@@ -76,6 +79,7 @@ func (s *System) commit(number uint64) {
 		s.commitOldest(index + 1)
 		return
 	}
+
 	needed := placeSet{}
 	needsAll := false
 	needed.add(&s.journal[index])
@@ -89,6 +93,7 @@ func (s *System) commit(number uint64) {
 			kept = append(kept, c)
 		}
 	}
+
 	reordered := append(kept, committed...)
 	slices.Reverse(reordered)
 	copy(s.journal, reordered)
@@ -121,7 +126,8 @@ type placeSet map[entry]bool
 
 func (p placeSet) add(c *change) {
 	for _, e := range c.replaced {
-		p[entry{dir: e.dir}], p[entry{dir: e.dir, name: e.name}] = true, true
+		p[entry{dir: e.dir}] = true
+		p[entry{dir: e.dir, name: e.name}] = true
 	}
 }
 

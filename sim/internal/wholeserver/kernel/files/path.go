@@ -63,16 +63,20 @@ func (dir *Node) resolve(path string, last LinkPolicy, links *int) (e entry, err
 	for strings.HasPrefix(path, "/") && dir != dir.parent {
 		dir = dir.parent
 	}
+
 	e.node = dir
-	for rest, more := strings.TrimRight(path, "/"), true; more; {
+	rest := strings.TrimRight(path, "/")
+	for more := true; more; {
 		var name string
 		name, rest, more = strings.Cut(rest, "/")
 		if e, err = e.node.child(name); err != 0 {
 			return entry{}, err
 		}
-		if e.node == nil || e.node.Mode.Type() != Symlink || !more && last == NoFollow {
+		isLink := e.node != nil && e.node.Mode.Type() == Symlink
+		if !isLink || !more && last == NoFollow {
 			continue
 		}
+
 		*links++
 		if *links > linksMax {
 			return entry{}, ErrLoop
@@ -81,6 +85,7 @@ func (dir *Node) resolve(path string, last LinkPolicy, links *int) (e entry, err
 			return entry{}, err
 		}
 	}
+
 	if strings.HasSuffix(path, "/") && e.node != nil && !e.node.IsDir() {
 		return entry{}, ErrNotDir
 	}

@@ -104,7 +104,8 @@ func (s *System) Reserve(file *Node, from, to int64) Error {
 	}
 	from &^= PageSize - 1
 	to = min(to, fileSizeMax)
-	if r, last := file.reserved, len(file.reserved)-1; last >= 0 && r[last].adjoins(from) {
+	r := file.reserved
+	if last := len(r) - 1; last >= 0 && r[last].adjoins(from) {
 		r[last].to = max(r[last].to, to)
 	} else {
 		file.reserved = append(r, extent{from, to})
