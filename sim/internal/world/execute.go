@@ -16,6 +16,7 @@ func (w *World) execute(s *server.Server) {
 	if s.HasAbandoned() {
 		w.abortRequests(s)
 	}
+
 	for len(w.faults.due) == 0 {
 		done := s.Act()
 		if done == 0 {
@@ -27,12 +28,14 @@ func (w *World) execute(s *server.Server) {
 			break
 		}
 	}
+
 	if open := w.connections.open[s.ID()]; open > 0 && open > s.HeldRequestCount() {
 		w.connections.recordIgnored(s)
 	}
 	if len(w.faults.due) > 0 || s.IsBlocked() {
 		w.hosts.interrupt(s)
 	}
+
 	w.cluster.committed = max(w.cluster.committed, s.CommitIndex())
 	if w.clients.isStartingUp() && s.Role() == raft.Leader {
 		w.clients.endStartup()

@@ -111,9 +111,11 @@ func (h *hosts) candidates(id raft.ServerID) []int {
 			messages = append(messages, i)
 		}
 	}
+
 	if isGrouped {
 		requests = requests[max(0, len(requests)-1):]
 	}
+
 	wantsEarly := h.byID[id].earlyLeft > 0
 	mustWait := func(i int) bool { return h.isEarly(id, h.inbox(id)[i]) != wantsEarly }
 	if due := slices.DeleteFunc(slices.Clone(messages), mustWait); len(due) > 0 {

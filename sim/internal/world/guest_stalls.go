@@ -71,7 +71,8 @@ type threadStalls struct {
 func (s *stalls) reset(env *environment, servers []server.Server, faults *faultInjector) {
 	*s = stalls{environment: env, faults: faults, servers: zeroed(s.servers, len(servers))}
 	if gap := s.config.Stalls.gap(); gap != 0 {
-		s.left, s.gap = StallsMax, random.ExponentialOf(int64(gap))
+		s.left = StallsMax
+		s.gap = random.ExponentialOf(int64(gap))
 	}
 	isStall := func(f fault.Fault) bool { return f.Do == record.Stall }
 	enabled := s.left > 0 || slices.ContainsFunc(s.config.Faults, isStall)

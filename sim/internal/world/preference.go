@@ -116,14 +116,25 @@ func (p *preferences) onAppendAccepted(
 		p.next[p.successor] = 0
 		p.nextAny = 0
 	}
+
 	now := p.recorder.Now()
-	if p.priority[from] <= p.priority[leader.ID()] || now < p.next[from] || now < p.nextAny ||
-		!leader.Membership().Voters.Has(from) || p.cluster.servers[from].IsStoreStalled() ||
-		!p.keepsUp(from, matched, leader.CommitIndex()) {
+	if p.priority[from] <= p.priority[leader.ID()] {
 		return
 	}
+	if now < p.next[from] || now < p.nextAny {
+		return // too soon after the last transfer
+	}
+	if !leader.Membership().Voters.Has(from) || p.cluster.servers[from].IsStoreStalled() {
+		return
+	}
+	if !p.keepsUp(from, matched, leader.CommitIndex()) {
+		return
+	}
+
 	timeout := p.config.transferTimeout()
-	p.successor, p.nextAny, p.next[from] = from, now.Add(timeout), now.Add(transferBackoff*timeout)
+	p.successor = from
+	p.nextAny = now.Add(timeout)
+	p.next[from] = now.Add(transferBackoff * timeout)
 	p.events.schedule(&clientEvent{kind: TransferRequested, server: leader.ID(), peer: from}, 0)
 }
 

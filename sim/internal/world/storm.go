@@ -33,11 +33,13 @@ func (w *World) checkStorm(m *raft.Message, number uint64) {
 	if w.bursts == nil {
 		w.bursts = map[[2]raft.ServerID]burst{}
 	}
+
 	link := [2]raft.ServerID{m.From, m.To}
 	applied := min(from.Applied(), to.Applied())
 	b, known := w.bursts[link]
-	if !known || b.applied != applied || b.healed != w.phase.healed ||
-		to.State() != server.Running || w.Blocks(m.From, m.To) || w.Blocks(m.To, m.From) {
+	continues := known && b.applied == applied && b.healed == w.phase.healed
+	if !continues || to.State() != server.Running ||
+		w.Blocks(m.From, m.To) || w.Blocks(m.To, m.From) {
 		b = burst{
 			from: m.From, to: m.To, applied: applied, first: number, began: w.Now(),
 			healed: w.phase.healed,
@@ -45,8 +47,10 @@ func (w *World) checkStorm(m *raft.Message, number uint64) {
 	}
 	b.messages = number - b.first
 	w.bursts[link] = b
+
 	if w.storm.messages == 0 && b.messages > w.stormLimit() {
-		w.storm, w.pendingMax = b, -1 // the event loop already checks pendingMax after each event
+		w.storm = b
+		w.pendingMax = -1 // the event loop already checks pendingMax after each event
 	}
 }
 

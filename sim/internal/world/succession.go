@@ -131,6 +131,7 @@ func (w *World) followLeaders() {
 	if w.phase.healed || !w.clients.challengers.haveBegun {
 		return
 	}
+
 	switch {
 	case s.advance():
 		nemesis.OnNewLeader(now)
@@ -150,6 +151,7 @@ func (w *World) followLeaders() {
 		s.proven = s.latest
 		s.isProven = true
 	}
+
 	if event.reorganizing != raft.None {
 		nemesis.OnReorganizing(now, event.reorganizing)
 	}

@@ -82,7 +82,8 @@ func (ts *transfers) checkProgress() {
 		if t.over || leader == raft.None || ts.cluster.servers[leader].Term() <= t.term {
 			continue
 		}
-		t.over, t.succeeded = true, leader == t.successor && ts.recorder.Now() < t.deadline
+		t.over = true
+		t.succeeded = leader == t.successor && ts.recorder.Now() < t.deadline
 		if ts.faults.End(t.fault) { // another fault may be waiting for this one
 			ts.driver.applyFaults()
 		}

@@ -18,7 +18,8 @@ import (
 const preloadSample = 100
 
 func (a *audit) beginPreload() {
-	a.stage, a.clientsAt = auditPreloading, a.recorder.Now().Add(a.claims.PreloadTime())
+	a.stage = auditPreloading
+	a.clientsAt = a.recorder.Now().Add(a.claims.PreloadTime())
 	a.preloadNext(0)
 }
 

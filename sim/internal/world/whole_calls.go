@@ -35,7 +35,8 @@ const callTimeouts = 5
 
 // send schedules the arrival of a call. It may raise the timeout.
 func (a *administrator) send(c call) {
-	c.Number, c.began = uint32(len(a.calls)+1), a.recorder.Now().Add(c.delay)
+	c.Number = uint32(len(a.calls) + 1)
+	c.began = a.recorder.Now().Add(c.delay)
 	c.Timeout = max(c.Timeout, callTimeouts*a.claims.ElectionTimeout, a.config.Client.Timeout)
 	a.calls = append(a.calls, &c)
 	arrival := &delayedTask{receiver: c.receiver, isStale: c.isOver, run: func() { a.deliver(&c) }}

@@ -38,11 +38,14 @@ func (r roster) inDoubt(c claims.Call, id raft.ServerID) roster {
 func (r roster) after(c claims.Call, id raft.ServerID) roster {
 	switch c {
 	case claims.Add, claims.Promote:
-		r.voters, r.learners = r.voters.With(id), r.learners.Without(id)
+		r.voters = r.voters.With(id)
+		r.learners = r.learners.Without(id)
 	case claims.AddLearner, claims.Demote:
-		r.voters, r.learners = r.voters.Without(id), r.learners.With(id)
+		r.voters = r.voters.Without(id)
+		r.learners = r.learners.With(id)
 	case claims.Remove:
-		r.voters, r.learners = r.voters.Without(id), r.learners.Without(id)
+		r.voters = r.voters.Without(id)
+		r.learners = r.learners.Without(id)
 	}
 	switch c {
 	case claims.Add, claims.AddLearner:

@@ -146,7 +146,10 @@ func (c *Client) OnFailure() {
 }
 
 // OnHeard notes that the leader has received a message, or that it has had time enough for one.
-func (c *Client) OnHeard() { c.hasHeard, c.isWaiting = true, false }
+func (c *Client) OnHeard() {
+	c.hasHeard = true
+	c.isWaiting = false
+}
 
 // OnResult notes that a challenger's last request has had a result after the given time.
 func (c *Client) OnResult(latency vtime.Duration) {

@@ -64,7 +64,10 @@ func (d *Disk) RenameSnapshotFile() bool {
 }
 
 // abandon deletes the temporary file.
-func (f *snapshotFile) abandon() { f.temporary, f.synced = raft.Snapshot{}, false }
+func (f *snapshotFile) abandon() {
+	f.temporary = raft.Snapshot{}
+	f.synced = false
+}
 
 // DropStaleLog discards the log of a server that is down if the log lacks the snapshot's last
 // entry. That happens when the snapshot file becomes durable before the log does, and no entry can

@@ -85,7 +85,8 @@ func (n *Network) Disconnect(id raft.ServerID) {
 	for other := range n.links {
 		out := &n.links[id][other]
 		in := &n.links[other][id]
-		out.closedThrough, in.closedThrough = out.sent, in.sent
+		out.closedThrough = out.sent
+		in.closedThrough = in.sent
 	}
 }
 

@@ -150,7 +150,8 @@ func (s *Server) SlotsOnDisk() Slots {
 	d := s.asAcceptor()
 	durable := s.disk.Durable()
 	start := d.restartFrom(&durable)
-	start.Random, start.Stalls = func(int) int { return 0 }, nil
+	start.Random = func(int) int { return 0 }
+	start.Stalls = nil
 	slots := Slots{Base: start.Disk.Base, Chosen: start.Disk.Snapshot.Index}
 	if start.Disk.Lacks == (raft.Loss{}) {
 		slots.Chosen = max(slots.Chosen, start.Commit)
