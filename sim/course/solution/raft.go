@@ -191,7 +191,10 @@ func (s *server) receive(m *raft.Message, out *raft.Output) {
 // startElection starts an election (§5.2).
 func (s *server) startElection(out *raft.Output) {
 	s.currentTerm++
-	s.role, s.leader, s.votedFor, s.votes = raft.Candidate, raft.None, s.id, raft.SetOf(s.id)
+	s.role = raft.Candidate
+	s.leader = raft.None
+	s.votedFor = s.id
+	s.votes = raft.SetOf(s.id)
 	waitForLeader(out)
 	m := raft.Message{Type: raft.RequestVote}
 	// [step 4] in RequestVote, send the index and term of the last entry (§5.4.1).
@@ -262,7 +265,8 @@ func (s *server) sendToAll(out *raft.Output) {
 		// [end]
 		// [step 2] send AppendEntries with PrevLogIndex, PrevLogTerm, Entries, and LeaderCommit.
 		m.PrevLogIndex = s.nextIndex[id] - 1
-		m.PrevLogTerm, m.Entries = s.Entry(m.PrevLogIndex).Term, s.after(m.PrevLogIndex)
+		m.PrevLogTerm = s.Entry(m.PrevLogIndex).Term
+		m.Entries = s.after(m.PrevLogIndex)
 		m.LeaderCommit = s.commitIndex
 		// [end]
 		s.send(id, out, m)
@@ -312,7 +316,8 @@ func (s *server) appendEntries(m *raft.Message, out *raft.Output) {
 	}
 	last := previous + raft.Index(len(entries))
 	s.commitIndex = max(s.commitIndex, min(m.LeaderCommit, last))
-	response.MatchIndex, response.MatchTerm = last, s.Entry(last).Term
+	response.MatchIndex = last
+	response.MatchTerm = s.Entry(last).Term
 	// [end]
 	response.Success = true
 	s.send(m.From, out, response)
