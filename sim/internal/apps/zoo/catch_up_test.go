@@ -22,8 +22,8 @@ var (
 			"\t\tn.incoming.data = nil\n\t\treturn false\n\t}\n"}}}
 	requestNeverTimesOut = Bug{Name: "request never times out", Changes: []Change{
 		{"raft/progress.go", "\tmatchIndex Index\n", "\tmatchIndex Index\n\tstuck bool\n"},
-		{"raft/pipeline.go", "follower.down = false, false, true\n",
-			"follower.down = false, false, true\n\tfollower.stuck = follower.stuck || len(follower.inflight) > 0\n"},
+		{"raft/pipeline.go", "follower.down = true\n",
+			"follower.down = true\n\tfollower.stuck = follower.stuck || len(follower.inflight) > 0\n"},
 		{"raft/replication.go", "\tcase follower.replicating:\n\t\tn.checkInflight",
 			"\tcase follower.stuck:\n\tcase follower.replicating:\n\t\tn.checkInflight"},
 	}}
