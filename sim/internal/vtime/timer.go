@@ -41,8 +41,8 @@ func (t *Timer) Deadline() Time {
 // The timer's events carry source and handle, which must be the same in every call. No two timers
 // may share a source.
 func (t *Timer) Arm(q *Queue, source uint32, handle uint32, deadline Time) {
-	t.armed = true
-	t.deadline = deadline
+	t.armed, t.deadline = true, deadline // two statements would prevent inlining
+
 	// Schedule an event if the queued one is too late or may have been popped already. There is no
 	// need to test t.pending, because t.scheduled <= q.last once the event has been popped.
 	if t.scheduled > deadline || t.scheduled <= q.last {
