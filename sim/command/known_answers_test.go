@@ -41,7 +41,8 @@ func TestRehearse_NamesTheStepsAtRisk(t *testing.T) {
 			t.Errorf("%s: got the steps %v, want %v", name, got, want)
 		}
 	}
-	if code, stdout, _ := typed("rehearse lose-two.toml -seeds 1"); code != exitViolation || mentions(stdout, "No step") {
+	code, stdout, _ := typed("rehearse lose-two.toml -seeds 1")
+	if code != exitViolation || mentions(stdout, "No step") {
 		t.Errorf("a plan that loses the quorum got exit code %d\n%s", code, stdout)
 	}
 	expectCodes(t,
@@ -57,7 +58,8 @@ func TestCause_GivesEachSettingItsRow(t *testing.T) {
 			`These settings were not tested: num_nodes, duration`},
 		"cause-timeout": {`raft.election_timeout = .*` + required, `crash leader.*` + required,
 			`workload.retry .*` + notRequired},
-		"cause-link":   {`the link with between = \["quick".*` + notRequired, `the link with between = \["slow".*` + required},
+		"cause-link": {`the link with between = \["quick".*` + notRequired,
+			`the link with between = \["slow".*` + required},
 		"cause-retry":  {`power_loss leader.*` + required, `workload.retry .*` + notRequired},
 		"either-pause": {`The original run still fails without pause n1 n2 at 1s`},
 	} {
