@@ -9,8 +9,8 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// A Judgment lists the checks and the expectations that a run has failed.
-type Judgment struct {
+// An Assessment lists the checks and the expectations that a run has failed.
+type Assessment struct {
 	Checks     []Verdict         // one per check, in a fixed order
 	Searched   uint64            // requests in the full linearizability search; see [Lab.Thorough]
 	Exempt     Exemptions        // what the checks have left out
@@ -31,8 +31,8 @@ type Judgment struct {
 	hang         *hangPoint      // nil unless [Hung] has repeated the run
 }
 
-// judge compares r with the expectations of s, and sets its status.
-func (l *Lab) judge(s *scenario.Scenario, r *Result) {
+// assess compares r with the expectations of s, and sets its status.
+func (l *Lab) assess(s *scenario.Scenario, r *Result) {
 	l.compareViolation(&s.Expect, r)
 	if l.manualAfter != 0 {
 		l.checkSteps(&s.Expect, r)
@@ -54,9 +54,8 @@ func (l *Lab) compareViolation(e *scenario.Expect, r *Result) {
 	r.isExpected = e.Result == "fail" && r.unexpected == ""
 }
 
-// status returns the status that follows from the parts of r, as far as they are filled in. An
-// unexpected violation takes precedence over a limit of the simulator, which takes precedence over
-// unmet expectations.
+// status returns the status that follows from the parts of r, as far as they are filled in. The
+// cases are in the order of precedence.
 func (r *Result) status() Status {
 	switch {
 	case r.inconclusive.Reason != "":
@@ -77,9 +76,9 @@ func (r *Result) undecided() bool {
 		slices.ContainsFunc(r.Checks, func(v Verdict) bool { return v.Status == check.Undecided })
 }
 
-// checked returns the violations that the checker has found.
-func (l *Lab) checked() Judgment {
-	return Judgment{
+// checked returns the part of an assessment that comes from the checker.
+func (l *Lab) checked() Assessment {
+	return Assessment{
 		Searched:   l.checker.Searched(),
 		Exempt:     l.exemptions(),
 		Violation:  l.explainer.MainViolation(&l.checker),
@@ -95,7 +94,7 @@ type Verdict struct {
 	Exercised uint64 // number of times that the check had something to verify
 }
 
-// verdicts returns the value of [Judgment.Checks] for r.
+// verdicts returns the value of [Assessment.Checks] for r.
 func (l *Lab) verdicts(s *scenario.Scenario, r *Result) []Verdict {
 	checks := check.Checks()
 	all := make([]Verdict, 0, len(checks))
