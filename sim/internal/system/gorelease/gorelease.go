@@ -20,8 +20,9 @@
 //   - wholeserver/wasmbuild/stdlib.go: Read the changes to runtime, syscall, os, and net for
 //     wasip1, to the runtime's unwinder, and to the pass insert_resched_checks.
 //     TestStandardLibraryEdits names each edit that no longer applies.
-//   - system/oversleep: Read the changes to the runtime's time.go and synctest.go, and run
-//     TestUntil_PostponesAllTimersButTheFirst. If that fails, no process can be paused.
+//   - system/oversleep: Read the changes to the runtime's time.go, synctest.go, and coro.go. Run
+//     TestUntil_PostponesAllTimersButTheFirst. If that fails, no process can be paused. Also run
+//     TestNew_LeavesNoGoroutine, because New ends a coroutine from outside its bubble.
 //   - encoding/stacks/standard.go: Add the new packages of the standard library.
 //   - learning/labprep, with sim/guest/wasm/blackbox/random.go: Look for changes to ast.Object and
 //     to the GODEBUG setting randseednop (https://go.dev/doc/godebug#history).
