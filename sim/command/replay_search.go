@@ -38,6 +38,7 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 	}
 
 	budget := replay.Full
+	budget.MinRuns = 50 // a whole server can spend all events in a few runs, and pass a wrong fix
 	if r.budget > 0 {
 		budget.Runs = math.MaxInt32
 		budget.Events = math.MaxUint64
