@@ -18,7 +18,7 @@ func (d *directory) joinByElimination(log *lines.Log) {
 			short = short.without(d.writers[i : i+1])
 		}
 	}
-	if log.Partial || len(short) > 0 {
+	if len(log.Gaps) > 0 || len(short) > 0 {
 		return
 	}
 

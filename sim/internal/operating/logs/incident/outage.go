@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"raftkv/sim/internal/operating/logs/lines"
 )
 
 // An Outage is a period in which too many voters were down for a quorum.
@@ -11,6 +13,8 @@ type Outage struct {
 	From, To *Event // To is nil if the outage lasts until the logs end
 	Down     []*Downtime
 	Members  Membership
+	// Gap is nil unless the outage is only possible, because a server may have run during that gap.
+	Gap *lines.Gap
 }
 
 // findOutages finds the periods in which the downtimes of voters overlap and leave no quorum.
@@ -26,7 +30,7 @@ func (a *analyzer) findOutages() {
 		}
 		// The outage ends when enough of these servers are back.
 		slices.SortStableFunc(down, func(x, y *Downtime) int { return compareEnds(x.To, y.To) })
-		o := Outage{d.From, down[m.Quorum()-(m.Size-len(down))-1].To, slices.Clone(down), *m}
+		o := Outage{d.From, down[m.Quorum()-(m.Size-len(down))-1].To, slices.Clone(down), *m, nil}
 		if a.Forced != nil && a.Forced.At.After(o.From.At) && compareEnds(a.Forced, o.To) < 0 {
 			o.To = a.Forced
 		}
@@ -39,10 +43,9 @@ func (a *analyzer) findOutages() {
 			a.Outages = append(a.Outages, o)
 		}
 	}
-	if c := a.Cluster; c.Partial { // a server may have run during a gap
-		a.Outages = slices.DeleteFunc(a.Outages, func(o Outage) bool {
-			return o.To == nil || c.CompleteUntil.IsZero() || !o.To.At.Before(c.CompleteUntil)
-		})
+
+	for i, o := range a.Outages {
+		a.Outages[i].Gap = a.Cluster.GapIn(o.From, o.To)
 	}
 }
 

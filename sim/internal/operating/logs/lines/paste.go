@@ -15,17 +15,21 @@ import (
 // noteHeading starts a new stream at a heading or a remark, or if time goes back after other text.
 // All separate pasted excerpts, which may come from different servers.
 func (r *Reader) noteHeading(record []byte) {
-	name := heading(record)
 	at, dated := firstTimestamp(record)
+	if host, _ := cutColumn(record); host != nil && !dated {
+		return // a collector's prefix shows that a server has printed it, as with a banner
+	}
+
+	name := heading(record)
 	apart := r.standsApart(record)
 	isRemark := !dated && apart && name == nil
 	goesBack := dated && r.prose && r.latest.endsAfter(at)
 	if goesBack || isRemark && r.startsExcerpt(record) {
 		name = fmt.Append(nil, Excerpt, len(r.streams)+1)
-		r.gaps++
+		r.noteGap()
 	}
 	if len(record) < minWrapWidth && ellipsis.Match(record) {
-		r.gaps++
+		r.noteGap()
 	}
 
 	isText := len(bytes.Trim(record, " `")) > 0 && record[0] != '{'
@@ -33,7 +37,7 @@ func (r *Reader) noteHeading(record []byte) {
 
 	if name != nil && (dated || apart) {
 		if string(name) == r.heading {
-			r.gaps++
+			r.noteGap()
 		}
 		r.heading = r.names.intern(name)
 		r.latest = nil
@@ -41,6 +45,15 @@ func (r *Reader) noteHeading(record []byte) {
 		r.header.stream = nil
 		r.spare.stream = nil
 	}
+}
+
+// noteGap notes that lines may be missing at the current one.
+func (r *Reader) noteGap() {
+	line := r.line
+	if r.mirror != 0 {
+		line = r.mirror - line
+	}
+	r.gaps = append(r.gaps, Gap{r.file, line})
 }
 
 // mayBeRemark is a quick test that rules out most records before noteHeading looks at them.

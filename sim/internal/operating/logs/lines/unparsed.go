@@ -95,7 +95,7 @@ func (r *Reader) lose(text []byte, begin, end int, f *Fact) {
 	f.setTime(at)
 	r.unparsed = r.unparsed.add(f, s)
 	if f.Kind.isEssential() {
-		r.gaps++
+		r.noteGap()
 		r.unusable++
 		if s.unusable == nil || f.At.Before(s.unusable.At) {
 			s.unusable = new(*f)
@@ -106,7 +106,7 @@ func (r *Reader) lose(text []byte, begin, end int, f *Fact) {
 // firstGaps returns [Log.FirstGaps], given the index in Log.Streams of each stream.
 func (r *Reader) firstGaps(position []int) (all []Fact) {
 	for i, s := range r.streams {
-		if s.unusable != nil && r.gaps == r.unusable {
+		if s.unusable != nil && len(r.gaps) == r.unusable {
 			s.toUTC(s.unusable)
 			s.unusable.Stream = position[i]
 			all = append(all, *s.unusable)
