@@ -2,11 +2,9 @@ package lab
 
 import (
 	"cmp"
-	"slices"
 
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
@@ -14,8 +12,8 @@ import (
 )
 
 // MissedAt returns the key of the first expectation that r has missed at a place in time, and that
-// place. A total, an average, a median, and something that never happens have no such place. The
-// key is "" if r has missed only those, or has a violation.
+// place. A total, an average, a percentile, a ratio, and something that never happens have no such
+// place. The key is "" if r has missed only those, or has a violation.
 func MissedAt(s *scenario.Scenario, r *Result) (key string, at Stop) {
 	if r.Status != Unmet || r.Violation != nil {
 		return "", Stop{}
@@ -58,12 +56,6 @@ func (f *missFinder) place(key string) Stop {
 		return f.markTooMany(coverage.OfKind(record.BecameLeader), uint64(e.MaxLeaders))
 	case "expect.keeps_writes":
 		return f.markTooMany(coverage.OfFault(record.ForceCluster), 0)
-	case "expect.min_answered_ratio":
-		return f.slowRequest(never)
-	case "expect.max_cost.p99":
-		isP99 := func(c scenario.CostLimit) bool { return c.Measure == "p99" }
-		limit := e.MaxCost[slices.IndexFunc(e.MaxCost, isP99)]
-		return f.slowRequest(vtime.Duration(limit.Most))
 	case "expect.max_cost.catch_up":
 		return f.longestLag()
 	}
@@ -116,28 +108,4 @@ func (f *missFinder) longestLag() (at Stop) {
 		}
 	})
 	return at
-}
-
-// slowRequest returns when a request was due that took longer than limit, or got no response. It
-// chooses the median one, which lies in any period that has most of them.
-func (f *missFinder) slowRequest(limit vtime.Duration) Stop {
-	due := map[[2]uint32]vtime.Time{}
-	var slow []vtime.Time
-	f.observe(func(r *record.Record) {
-		request := [2]uint32{r.Client, r.Operation}
-		if r.Kind == record.Invoked {
-			due[request] = metrics.DueAt(r)
-		}
-		if r.Kind != record.Returned || f.world.IsBackground(r.Client) {
-			return
-		}
-		if !r.Outcome.Answered() || r.At.Sub(due[request]) > limit {
-			slow = append(slow, due[request])
-		}
-	})
-
-	if len(slow) == 0 {
-		return Stop{}
-	}
-	return AfterInstant(slow[len(slow)/2])
 }

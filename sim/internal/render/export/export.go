@@ -28,6 +28,10 @@ type Run struct {
 	Focus  Focus
 	Part   Part
 
+	// IsLinearizable reports, after Play, whether the history is known to be linearizable. It may
+	// be nil.
+	IsLinearizable func() bool
+
 	// Page writes the run's HTML report. It is nil if only the records are available, because the
 	// report also needs the scenario.
 	Page func(w io.Writer, focus Focus) error

@@ -38,6 +38,9 @@ func writePorcupine(w io.Writer, run *Run) error {
 	if len(shown.Requests) > porcupineMax {
 		search := *shown // it words an explanation, which needs labels
 		search.Label = func(*record.Operation) (_, _ string) { return "", "" }
+		if run.IsLinearizable != nil && run.IsLinearizable() {
+			search.Requests = nil // with many clients, the search takes far longer than the run
+		}
 		if failure, _ := search.FirstFailure(); failure != nil {
 			shown, _ = shown.Counterexample(failure)
 		} else {

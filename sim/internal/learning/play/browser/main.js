@@ -140,6 +140,7 @@ class Play extends Page {
       ({ mistakes: [{ text: `internal error in the simulator: ${error.message}` }] }));
     clearTimeout(slow);
     if (!isStill()) return;
+    this.hasErrors = answer?.mistakes.length > 0;
     this.draft = draft && !answer?.heading ? { ...draft, isStopped: !answer } : undefined;
     if (!answer?.heading && !logs.length) this.remember();
     document.body.classList.toggle("stale", !answer?.heading && !answer?.told);

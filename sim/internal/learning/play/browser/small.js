@@ -7,6 +7,7 @@ class Shrinker {
   }
 
   async shrink() {
+    if (this.page.hasErrors) return this.end("", "Fix the errors in the scenario first.");
     const { page } = this, { name, text, seed } = page.state, shrinking = this.shrinking = Symbol();
     this.simulator ||= new Simulator(page.simulator.program);
     this.simulator.use(page.bugs.number);
