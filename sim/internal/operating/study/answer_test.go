@@ -206,6 +206,32 @@ func TestLacking(t *testing.T) {
 	}
 }
 
+// TestLacking_RanksNoSettingBelowAFigure gives only the first of three settings nothing to measure.
+func TestLacking_RanksNoSettingBelowAFigure(t *testing.T) {
+	for _, m := range allMetrics {
+		s := synthetic(t, "1-10", 3, func(cell int, _, own *rand.Rand) float64 {
+			return float64(cell+1)*1e6 + own.Float64()
+		})
+		s.By, _ = MetricNamed(m.Name)
+		try := s.runCell
+		s.runCell = func(w *timelimit.Lab, cell int, seed uint64) run {
+			one := try(w, cell, seed)
+			if cell == 0 {
+				one.Measures[m.index()] = math.NaN()
+			}
+			return one
+		}
+		r := finish(t, s)
+		summary := r.Summary()
+		if r.Status() != None || !strings.Contains(summary, "cell=a") || strings.Contains(summary, "rejected") {
+			t.Errorf("-by %s: got %s, want no recommendation because of cell=a: %s", m.Name, r.Status(), summary)
+		}
+		if r.verdict(0) != "not measured" || r.verdict(r.best) != "best measured" {
+			t.Errorf("-by %s: got the verdicts %q and %q", m.Name, r.verdict(0), r.verdict(r.best))
+		}
+	}
+}
+
 // TestTheEdge checks the warning that a better value may lie outside the tested range. It must
 // appear only if the values of the axis are ordered.
 func TestTheEdge(t *testing.T) {
