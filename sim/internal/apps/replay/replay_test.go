@@ -74,6 +74,27 @@ func TestSearchEndsWithItsBudget(t *testing.T) {
 	}
 }
 
+func TestSearch_MinRunsOutlastsTheEvents(t *testing.T) {
+	s, r := passing(t, lyingDisks)
+	needed := Search(s.Scenario, s.Saved, r, Full).Runs
+	stopped := make(chan struct{})
+	close(stopped)
+	for _, c := range []struct {
+		budget Budget
+		runs   int
+	}{
+		{Budget{Runs: Full.Runs, Events: 1, MinRuns: needed - 1}, needed - 1},
+		{Budget{Runs: Full.Runs, Events: 1, MinRuns: needed + 10}, needed},
+		{Budget{Runs: Full.Runs, Events: Full.Events, MinRuns: 1}, needed},
+		{Budget{Runs: Full.Runs, Events: 1, MinRuns: needed, Stop: stopped}, 0},
+	} {
+		got := Search(s.Scenario, s.Saved, r, c.budget)
+		if got.Runs != c.runs || (got.Failing != nil) != (c.runs == needed) {
+			t.Errorf("%+v: got %+v, want %d runs; run %d fails", c.budget, got, c.runs, needed)
+		}
+	}
+}
+
 // TestSearchVariesTheTimingOfAShrunkCase checks that Search randomizes the timing of a shrunk
 // scenario. Shrinking makes the timing constant, so new seeds alone would repeat the same run.
 func TestSearchVariesTheTimingOfAShrunkCase(t *testing.T) {
