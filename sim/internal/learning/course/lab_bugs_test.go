@@ -4,12 +4,15 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -91,6 +94,33 @@ func TestLab_WithoutALeaderFailsPartA(t *testing.T) {
 		if r := new(lab.Lab).Run(s, *s.Seed, nil); r.Status != lab.Unmet {
 			t.Errorf("%s: the saved scenario has status %v, want %v", name, r.Status, lab.Unmet)
 		}
+	}
+}
+
+// TestLab_SilentLeaderIsShownAsElected has leaders that neither send nor save anything after they win.
+func TestLab_SilentLeaderIsShownAsElected(t *testing.T) {
+	deeptest.Only(t, "it compiles another module")
+	dir := changedLab(t, []string{
+		"rf.role = leader", `rf.role = leader; log.Printf("wins term %d", rf.term)`,
+		"func (rf *Raft) broadcast() {", "func (rf *Raft) broadcast() { if len(rf.log) == 1 { return }",
+	})
+	g := loadLabFrom(t, dir, "none")
+	for _, name := range []string{"basic", "elections"} {
+		var winners, shown []raft.ServerID
+		run := labRun{labScenario: labScenario{part: partElection, name: name}, servers: 3, seed: 1}
+		r := g.run(run, func(r *record.Record) {
+			if r.Kind == record.BecameLeader {
+				shown = append(shown, r.Server)
+			} else if strings.Contains(r.Text, "wins term") {
+				winners = append(winners, r.Server)
+			}
+		})
+		if g.err != nil || len(winners) < 3 || !slices.Equal(shown, winners) || int(r.Elections) != len(winners) {
+			t.Errorf("%s: got %d elections of %v, want those of %v; error %v", name, r.Elections, shown, winners, g.err)
+		}
+	}
+	if v := gradeLab(t, dir, "none", partElection, 1); v.Failure == nil || v.Passed != 0 {
+		t.Errorf("want the first part to fail:\n%s", v.Text(text.Width))
 	}
 }
 
