@@ -119,8 +119,17 @@ func TestLab_SilentLeaderIsShownAsElected(t *testing.T) {
 			t.Errorf("%s: got %d elections of %v, want those of %v; error %v", name, r.Elections, shown, winners, g.err)
 		}
 	}
-	if v := gradeLab(t, dir, "none", partElection, 1); v.Failure == nil || v.Passed != 0 {
-		t.Errorf("want the first part to fail:\n%s", v.Text(text.Width))
+
+	v := gradeLab(t, dir, "none", partElection, 1)
+	if v.Failure == nil || v.Passed != 0 {
+		t.Fatalf("want the first part to fail:\n%s", v.Text(text.Width))
+	}
+	s, err := scenario.Parse("saved.toml", []byte(v.Failure.Scenario))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := new(lab.Lab).Run(s, *s.Seed, nil); r.Status != lab.Unmet {
+		t.Errorf("the saved scenario has status %v, want %v", r.Status, lab.Unmet)
 	}
 }
 
