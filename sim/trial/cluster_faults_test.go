@@ -60,9 +60,21 @@ func faultsOf(c *trial.Cluster) (all []injectedFault) {
 	return all
 }
 
+var delayLine = regexp.MustCompile(`(\S+) +(c\d): its (?:next )?(requests|response) \w+ held back until (\S+)`)
+
+// delaysIn returns each delay that text lists, as in "c1 requests 10ms..25ms".
+func delaysIn(text string) (all []string) {
+	for _, m := range delayLine.FindAllStringSubmatch(text, -1) {
+		all = append(all, fmt.Sprintf("%s %s %s..%s", m[2], m[3], m[1], m[4]))
+	}
+	return all
+}
+
+func delaysOf(c *trial.Cluster) []string { return delaysIn(strings.Join(trial.CallsOf(c), "\n")) }
+
 func idleProcess(ctx context.Context, _ *trial.Conn) { <-ctx.Done() }
 
-// Fail files depend on these draws, so no release may change them.
+// Fail files depend on these draws. A change needs a step in sim/docs/upgrading.md.
 func TestRandomFaults_DrawsArePermanent(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -92,6 +104,34 @@ func TestRandomFaults_DrawsArePermanent(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s %s %d+%d", f.verb, f.node, f.at/time.Second-1, f.lasts/time.Second))
 		}
 		expectEqual(t, fmt.Sprint("seed ", test.seed), strings.Join(got, ", "), test.want)
+	}
+}
+
+// The draw that follows shows how much RandomFaults has drawn, which fail files also depend on.
+func TestRandomFaults_DrawsDelaysOnlyWithAProcessAndPause(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		clients, verbs []string
+		want           string
+	}{
+		{nil, nil, "10 faults, delays [], then 58570"},
+		{nil, []string{"pause"}, "8 faults, delays [], then 47"},
+		{[]string{"c1", "c2"}, []string{"crash", "isolate"}, "8 faults, delays [], then 47"},
+		{[]string{"c1", "c2"}, nil,
+			"10 faults, delays [c2 response 1.017s..1.038s c2 response 1.078s..1.081s], then 5666"},
+	} {
+		c := threeServers(t)
+		for _, name := range test.clients {
+			c.Process(name, idleProcess)
+		}
+		c.Advance(time.Second)
+		next := 0
+		runCase(t, c, 2, func(t *rapid.T, c *trial.Cluster) {
+			c.RandomFaults(t, 100*ms, test.verbs...)
+			next = rapid.IntRange(0, 1e9).Draw(t, "next")
+		})
+		got := fmt.Sprintf("%d faults, delays %v, then %d", len(faultsOf(c)), delaysOf(c), next)
+		expectEqual(t, fmt.Sprint(test.clients, test.verbs), got, test.want)
 	}
 }
 
