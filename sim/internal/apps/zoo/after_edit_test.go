@@ -27,6 +27,7 @@ var editBugs = []editBug{
 	{"majorities", []int{0}, "half-commits", "commit_durable"},
 	{"reads", []int{0}, "earlier-round-confirms", "read_current"},
 	{"reads", []int{0}, "read-before-own-commit", "read_current"},
+	{"reads", []int{1}, "read-joins-the-round", "read_current"},
 	{"the disk or restarts", []int{0}, "vote-lost-at-restart", "durability"},
 	{"the disk or restarts", []int{0}, "vote-before-sync", "durability"},
 	{"replication", []int{0}, "commit-unverified", "commit_verified"},
