@@ -35,9 +35,6 @@ var missedCases = []missedCase{
 	{"min_leaders", "9", lightLoad, "", longOutage, 0, 0},
 	{"at_least", "{paused = 1}", lightLoad, "", longOutage, 0, 0},
 
-	{"min_answered_ratio", "0.99", `workload = {stop = "end", think_time = "20ms", timeout = "50ms"}`,
-		`{at = "1s", do = "pause", node = "leader", for = "60ms"}`,
-		`{at = "7s", do = "slow_link", node = "leader", by = "30ms", for = "1s"}`, 7000, 8000},
 	{"max_leaders", "2", lightLoad, newLeader, twoLeaders, 7100, 7500},
 	{"at_most", "{fault_crash = 1}", lightLoad, newLeader, `{at = "7s", do = "crash", node = "follower"}`, 7000, 7000},
 	{"max_unavailable", `"500ms"`, lightLoad, newLeader, longOutage, 6950, 7050},
@@ -51,12 +48,15 @@ var missedCases = []missedCase{
 		{at = "6800ms", do = "crash", nodes = ["n1", "n2"]},
 		{at = "7s", do = "force_new_cluster", node = "n3"}`, 7000, 7000},
 
-	{"max_cost.p99", `"50ms"`, lightLoad, newLeader,
-		`{at = "7s", do = "slow_link", node = "leader", by = "20ms", for = "1s"}`, 7000, 8000},
 	{"max_cost.catch_up", `"700ms"`, lightLoad, `{at = "1s", do = "crash", node = "n2", for = "800ms"}`,
 		`{at = "7s", do = "crash", node = "n3", for = "1s"}`, 6950, 7100},
 
-	// Neither has a total, an average, or a median.
+	// Neither has a total, an average, a percentile, or a ratio.
+	{"min_answered_ratio", "0.99", `workload = {stop = "end", think_time = "20ms", timeout = "50ms"}`,
+		`{at = "1s", do = "pause", node = "leader", for = "60ms"}`,
+		`{at = "7s", do = "slow_link", node = "leader", by = "30ms", for = "1s"}`, 0, 0},
+	{"max_cost.p99", `"50ms"`, lightLoad, newLeader,
+		`{at = "7s", do = "slow_link", node = "leader", by = "20ms", for = "1s"}`, 0, 0},
 	{"max_cost.p50", `"1ms"`, lightLoad, "", longOutage, 0, 0},
 	{"max_cost.lag", `"1us"`, lightLoad, "", longOutage, 0, 0},
 	{"max_cost.messages", "2", lightLoad, "", longOutage, 0, 0},

@@ -12,8 +12,8 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// TestLongRun_PrintsACommandThatWorks follows the advice on a page in the directory of that page, and
-// expects the next part of the same run.
+// TestLongRun_PrintsACommandThatWorks follows the advice on a page, and then that on the page
+// that results. It expects other parts of the same run.
 func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 	deeptest.Only(t, "it builds sim, and the runs are long")
 	if _, err := exec.LookPath("sh"); err != nil {
@@ -43,7 +43,8 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 		}
 		return html.UnescapeString(string(data))
 	}
-	advice := regexp.MustCompile(`Showing only .* \(events (\d+ to \d+)\).*run: (sim [^<]*)`)
+	advice := regexp.MustCompile(`Showing only .* \(events (\d+ to \d+)\).*go to the directory of this page, ` +
+		`and run: (sim .* -at [\d.]+s -o ([^<]*))`)
 	hash := regexp.MustCompile(`trace hash +[0-9a-f]{16}`)
 	caveats := regexp.MustCompile(`<p id="exempt">[^<]*`)
 	if err := os.Mkdir(filepath.Join(dir, "other"), 0o700); err != nil {
@@ -53,21 +54,28 @@ func TestLongRun_PrintsACommandThatWorks(t *testing.T) {
 		{".", `sim run 'long run.toml' -seed 7 -q -out saved`, "saved/index.html"},
 		{".", `sim export html 'long run.toml@7' -set 'workload.keys=["a", "b"]' -o other/a.html`, "other/a.html"},
 		{"saved", `sim export html . -o ../b.html`, "../b.html"},
+		{".", `sim replay 'long run.toml' -seed 7 -q -view`, "results/long run-7.html"},
 	} {
-		command, page := c.command, c.page
-		first := write(c.in, command, page)
-		m := advice.FindStringSubmatch(first)
-		if m == nil {
-			t.Fatalf("%s: the page has no advice", command)
+		first := write(c.in, c.command, c.page)
+		page := first
+		path := filepath.Join(c.in, c.page)
+		for range 2 {
+			m := advice.FindStringSubmatch(page)
+			if m == nil {
+				t.Fatalf("%s: %s has no advice", c.command, path)
+			}
+			page = write(filepath.Dir(path), m[2], m[3])
+			path = filepath.Join(filepath.Dir(path), m[3])
+			if want := hash.FindString(first); want == "" || hash.FindString(page) != want ||
+				strings.Contains(page, "(events "+m[1]+")") {
+				t.Errorf("%s: want another part of the run with %q", m[2], want)
+			}
+			if got, want := caveats.FindString(page), caveats.FindString(first); got != want {
+				t.Errorf("%s: the part has the caveats %q, want %q", m[2], got, want)
+			}
 		}
-		next := write(filepath.Join(c.in, filepath.Dir(page)), m[2], m[2][strings.LastIndex(m[2], " ")+1:])
-		if want := hash.FindString(first); want == "" || hash.FindString(next) != want ||
-			strings.Contains(next, "(events "+m[1]+")") {
-			t.Errorf("%s: want another part of the run with %q", m[2], want)
+		if strings.HasPrefix(c.command, "sim run") {
+			write(c.in, c.command, c.page) // the part must not keep -out from overwriting the run
 		}
-		if got, want := caveats.FindString(next), caveats.FindString(first); got != want {
-			t.Errorf("%s: the part has the caveats %q, want %q", m[2], got, want)
-		}
-		write(c.in, command, page) // the part must not keep -out from overwriting the run
 	}
 }

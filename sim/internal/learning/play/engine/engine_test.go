@@ -115,7 +115,18 @@ func TestRunsEnd(t *testing.T) {
 	if part := answer.Heading.Part; !strings.HasSuffix(part, " -o part.html") {
 		t.Errorf("got %q, want nothing after the command", part)
 	}
-	golden.Printf(t, "%s", answer.Heading.Part)
+	if h := answer.Heading; !strings.Contains(h.Verdict, "500,000") || strings.Contains(h.Words, "max_events=") {
+		t.Errorf("got %q, want the limit, and no advice to raise it in\n%s", h.Verdict, h.Words)
+	}
+	golden.Printf(t, "%s\n%s", answer.Heading.Verdict, answer.Heading.Part)
+}
+
+func TestRun_AdvisesALimitThatItAllows(t *testing.T) {
+	const text = small + "max_events = 1000\nworkload.requests_per_client = 500"
+	h := new(Engine).Run("low.toml", text, "1", nil).Heading
+	if h == nil || !strings.Contains(h.Words, "max_events=") || strings.Contains(h.Verdict, "playground") {
+		t.Errorf("got %+v, want advice to raise max_events", h)
+	}
 }
 
 // ignoredLines is a [Lines] whose contents are ignored.
