@@ -20,6 +20,8 @@ func warningsOfText(t *testing.T, text string, overrides ...string) []Mistake {
 func TestNeeds_ErrorUntilMet(t *testing.T) {
 	const regions = "regions = {n1 = 'us', n2 = 'eu'}\n"
 	const link = "network.link = [{between = ['us', 'eu'], latency = '40ms'}]\n"
+	const patient = "workload.script = [{at = '1s', client = 'c1', get = 'x', timeout = '10ms'},\n" +
+		"{at = '2s', client = 'c1', get = 'x', timeout = '5s'}]\n"
 	var reported []string
 	for _, test := range []struct {
 		text     string
@@ -61,6 +63,9 @@ func TestNeeds_ErrorUntilMet(t *testing.T) {
 		{"storage.rot = 0.1", []string{"fault=[{at='1s',do='lose_disk',node='n1'}]"}},
 		{"expect.max_stale = '1s'", []string{"raft.reads=stale", "raft.reads=any"}},
 		{"expect.max_change_time = '1s'", []string{"fault=[{at='1s',do='add_node'}]", "nemesis.every=1s"}},
+		{patient, []string{"workload.retry=50ms", "workload.timeout=5s", "workload.script[1].timeout=1s"}},
+		{patient + "workload.retry = '50ms'\nworkload.give_up = '2s'",
+			[]string{"workload.give_up=5s", "workload.script[1].timeout=2s"}},
 	} {
 		got, _ := problemsOf(inputOfText(t, test.text))
 		if len(got) != 1 {

@@ -3,6 +3,7 @@ package trial_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -10,7 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
+	"raftkv/sim/scenario"
 	"raftkv/sim/trial"
 )
 
@@ -101,6 +104,28 @@ func TestConn_ScenarioRecordsATimeoutAndNoCrash(t *testing.T) {
 	expectEqual(t, "timeouts of requests", strings.Count(file, `timeout = "100ms"`), 1)
 	if text := file + strings.Join(trial.CallsOf(c), "\n"); strings.Contains(text, `"crash"`) {
 		t.Errorf("got a crash in\n%s", text)
+	}
+}
+
+// Shrinking may turn retries off. A handwritten scenario could then not have such a timeout.
+func TestConn_SavedRunWithALongTimeoutIsValid(t *testing.T) {
+	t.Parallel()
+	c := threeServers(t, "workload.retry=20ms")
+	renew(c, 2*time.Second)
+	c.Advance(100 * ms)
+	c.Fault(`do = "pause", nodes = ["n2", "n3"], for = "3s"`)
+	c.Advance(2500 * ms)
+	file := trial.FileOf(c)
+	for _, retry := range []string{`retry = "20ms"`, `retry = "off"`} {
+		s, err := scenario.Parse("saved.toml", []byte(strings.Replace(file, `retry = "20ms"`, retry, 1)))
+		if err != nil {
+			t.Fatalf("%s: %v", retry, err)
+		}
+		clients := &s.Cluster.Client
+		isLong := func(r client.Scripted) bool { return r.Timeout > clients.Timeout }
+		if !slices.ContainsFunc(clients.Script, isLong) || (clients.Retry == 0) != (retry == `retry = "off"`) {
+			t.Errorf("want %s, and a timeout beyond workload.timeout, in\n%s", retry, s.TOML())
+		}
 	}
 }
 

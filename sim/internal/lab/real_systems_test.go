@@ -328,6 +328,35 @@ func TestTakeoverDelay(t *testing.T) {
 	}
 }
 
+// TestTakeoverDelay_IsRecordedOncePerElection also checks that no other run has the record, which
+// would change its trace hash.
+func TestTakeoverDelay_IsRecordedOncePerElection(t *testing.T) {
+	const crashes = `fault = [{at = "1s", do = "crash", node = "leader", for = "3s"},
+		{at = "6s", do = "crash", node = "leader", for = "3s"}]
+	`
+	const transfer = `fault = [{at = "1s", do = "transfer_leader"}]
+	`
+	const delay = `raft.takeover_delay = "1s"`
+	for text, want := range map[string]int{crashes + delay: 2, crashes: 0, transfer + delay: 0} {
+		all, _ := recordsOf(t, steadyLoad+text, 1, record.BecameLeader, record.Printed)
+		notes := 0
+		for i, r := range all {
+			if r.Kind != record.Printed {
+				continue
+			}
+			notes++
+			elected := all[i-1]
+			isInTime := elected.Kind == record.BecameLeader && r.At.Sub(elected.At) < vtime.Second
+			if frozen.Note(r.Text) != frozen.HoldsRequests || r.Server != elected.Server || !isInTime {
+				t.Errorf("got %+v after %+v, want a note on the new leader", r, elected)
+			}
+		}
+		if notes != want {
+			t.Errorf("%s\ngot %d notes, want %d", text, notes, want)
+		}
+	}
+}
+
 func TestUnmodeledStalls(t *testing.T) {
 	const stall = `{at = "2s", do = "stall_disk", for = "2s", node = `
 	for more, want := range map[string]Status{
