@@ -1,250 +1,159 @@
 package command
 
 import (
+	"encoding/json"
 	"fmt"
-	"regexp"
+	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"raftkv/raft"
-	"raftkv/sim/guest"
-	"raftkv/sim/internal/system/watchdog"
+	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/scenario"
 )
 
-var (
-	keyToRemove = regexp.MustCompile(`workload\.(\w+)`)
-	keyToSet    = regexp.MustCompile(`(\w+) = ("[^"]*"|{[^}]*})`)
-)
+// A sweptLimit is a scenario with three servers and a closed loop, and the key of a limit for it.
+type sweptLimit struct {
+	name, key string
+	seconds   int    // the duration
+	thinkTime string // of the clients
+	cluster   string // the other lines of the scenario
+}
 
-// followHint runs a scenario that hides an outage, and removes from its file the keys that the hint
-// names. It returns the flags that set the hint's other keys.
-func followHint(t *testing.T, file string) (flags string) {
+const sweptP50, sweptP99, sweptOutage = "max_cost.p50", "max_cost.p99", "max_unavailable"
+
+// text returns the scenario with the given pace of its workload.
+func (c sweptLimit) text(pace string) string {
+	return fmt.Sprintf("num_nodes = 3\nduration = '%ds'\nworkload = {stop = 'end', retry = '50ms', %s}\n%s\n",
+		c.seconds, pace, c.cluster)
+}
+
+// figures runs a scenario without a limit, and returns the figure that c limits for each seed.
+func (c sweptLimit) figures(t *testing.T, text string, seeds int) (all []time.Duration) {
 	t.Helper()
-	type caveat struct{ Kind, Text string }
-	caveats := outputOf[struct{ Caveats []caveat }](t, exitUndecided, "run -seed 1 "+file).Caveats
-	i := slices.IndexFunc(caveats, func(c caveat) bool { return c.Kind == "hidden outage" })
-	if i < 0 {
-		t.Fatalf("got the hints %v, want a hidden outage", caveats)
+	s, err := scenario.Parse("s.toml", []byte(text))
+	if err != nil {
+		t.Fatalf("%s%v", text, err)
 	}
-	hint, text := caveats[i].Text, contents(t, file)
-	for _, key := range keyToRemove.FindAllStringSubmatch(hint, -1) {
-		pair := key[1] + ` = ("[^"]*"|{[^}]*}|\d+)`
-		line := regexp.MustCompile(`workload\.` + pair + `|, ` + pair + `|` + pair + `, `)
-		if !line.MatchString(text) {
-			t.Fatalf("the hint names %s, which the file lacks: %s", key[0], hint)
-		}
-		text = line.ReplaceAllString(text, "")
+	l := lab.Lab{Blind: true, Unread: lab.Unread{Hash: true, Marks: true}}
+	for seed := range uint64(seeds) {
+		r := l.Run(s, seed+1, nil)
+		all = append(all, map[string]time.Duration{
+			sweptP50:    time.Duration(r.Numbers.Latency.P50),
+			sweptP99:    time.Duration(r.Numbers.Latency.P99),
+			sweptOutage: time.Duration(r.Unavailable),
+		}[c.key])
 	}
-	mustWrite(t, file, text)
-	for _, pair := range keyToSet.FindAllString(hint, -1) {
-		flags += " -set workload." + strings.ReplaceAll(pair, " ", "")
-	}
-	return flags
+	return all
 }
 
-func TestHiddenOutage_RemedyGivesAVerdict(t *testing.T) {
-	inLimits(t)
-	for _, name := range []string{
-		"closed-p99", "late-count", "pause-gap", "slow-reject", "slow-syncs", "slow-unmet", "no-quorum", "stall",
-		"steady/fail-bursts", "steady/fail-clients-isolated", "steady/fail-no-retries",
-	} {
-		t.Run(name, func(t *testing.T) {
-			file := name + ".toml"
-			expectCodes(t, verdictStep{exitViolation, "run -q -seed 1 " + file + followHint(t, file)})
-		})
-	}
+// sweepWithLimit returns the exit code of a sweep of text, and the number of runs that passed.
+func (c sweptLimit) sweepWithLimit(t *testing.T, text string, limit time.Duration, seeds int) (code, passed int) {
+	t.Helper()
+	mustWrite(t, "s.toml", fmt.Sprintf("%sexpect.%s = '%dus'\n", text, c.key, limit.Microseconds()))
+	return sweepPasses(t, fmt.Sprintf("s.toml -seeds 1-%d", seeds))
 }
 
-// TestSteadyRequests_EveryReader runs a failover of 150ms to 400ms, which falls between two requests
-// unless the row says otherwise.
-func TestSteadyRequests_EveryReader(t *testing.T) {
-	const (
-		plan = threeServers + `fault = [{at = "3s", do = "restart", node = "leader", for = "2s"}]
-			workload.retry = "50ms"
-			`
-		sparse = `workload.script = [{at = "500ms", client = "c1", get = "x"}, {at = "6s", client = "c1", get = "x"}]
-			`
-		seeds = 30
-	)
-	batch := fmt.Sprintf(" s.toml -seeds 1-%d ", seeds)
-	// worstRun returns the highest exit code of a command for each seed.
-	worstRun := func(format string) func(*testing.T) (int, string) {
-		return func(*testing.T) (worst int, output string) {
-			for seed := 1; seed <= seeds; seed++ {
-				if code, stdout, stderr := typed(fmt.Sprintf(format, seed)); code > worst {
-					worst, output = code, stdout+stderr
-				}
-			}
-			return worst, output
-		}
+// sweepPasses returns the exit code of a sweep of one scenario, and the number of runs that passed.
+func sweepPasses(t *testing.T, args string) (code, passed int) {
+	t.Helper()
+	code, stdout, stderr := typed("sweep -keep 0 -json " + args)
+	var report struct{ Scenarios []struct{ Passed int } }
+	if err := json.Unmarshal([]byte(stdout), &report); err != nil || len(report.Scenarios) != 1 {
+		t.Fatalf("sim sweep %s: %v\n%s%s", args, err, stdout, stderr)
 	}
-	inTrial := func(function string) func(*testing.T) (int, string) {
-		return func(t *testing.T) (int, string) {
-			return verdictOfTrial(t, fmt.Sprintf("%s %d s.toml", function, seeds))
+	return code, report.Scenarios[0].Passed
+}
+
+// check takes the right answers from runs of the same seeds at a constant rate. A limit that all of
+// them meet with a margin of 1.5 must pass the sweep, and one that all miss by that margin no run.
+// It returns the number of runs whose own requests meet the second limit.
+func (c sweptLimit) check(t *testing.T, seeds int) (hidden int) {
+	t.Chdir(t.TempDir())
+	text := c.text("think_time = '" + c.thinkTime + "'")
+	rate := min(100, 1500/c.seconds)
+	steady := c.figures(t, c.text(fmt.Sprintf("arrivals = {rate = %d, dist = 'constant'}", rate)), seeds)
+	own := c.figures(t, text, seeds)
+
+	// The scenario's own requests must meet the limit too. They may all wait for the same timeout.
+	met := max(slices.Max(steady)*3/2, slices.Max(own)+time.Millisecond)
+	if code, passed := c.sweepWithLimit(t, text, met, seeds); code != exitPass || passed != seeds {
+		t.Errorf("%s = %v: got exit code %d and %d passes, want %d passes. At %d a second, it is at most %v.\n%s",
+			c.key, met, code, passed, seeds, rate, slices.Max(steady), text)
+	}
+	missed := slices.Min(steady) * 2 / 3
+	if code, passed := c.sweepWithLimit(t, text, missed, seeds); code == exitPass || passed != 0 {
+		t.Errorf("%s = %v: got exit code %d and %d passes, want none. At %d a second, it is at least %v.\n%s",
+			c.key, missed, code, passed, rate, slices.Min(steady), text)
+	}
+
+	for _, figure := range own {
+		if figure <= missed {
+			hidden++
 		}
 	}
-	readers := []struct {
-		name    string
-		verdict func(*testing.T) (code int, output string)
-	}{
-		{"run", worstRun("run s.toml -q -seed %[1]d -out saved/%[1]d")},
-		{"replay", worstRun("replay saved/%d -q")},
-		{"sweep", byCommand("sweep -keep 0" + batch)},
-		{"merge", func(t *testing.T) (int, string) {
-			typed("sweep -keep 0 -shard 1/2 -jsonl 1.jsonl" + batch)
-			typed("sweep -keep 0 -shard 2/2 -jsonl 2.jsonl" + batch)
-			return byCommand("merge -keep 0 1.jsonl 2.jsonl")(t)
-		}},
-		{"study", byCommand("study" + batch)},
-		{"-against", func(t *testing.T) (int, string) {
-			typed("study -o baseline.json" + batch)
-			return byCommand("study -against baseline.json" + batch)(t)
-		}},
-		{"rehearse", byCommand("rehearse" + batch)},
-		{"trial.Run", inTrial("run")},
-		{"CheckCluster", inTrial("from")},
-	}
-
-	for _, row := range []struct {
-		name, load, limit string
-		code              int
-		hidden            [2]int // the range of the number of seeds that hide a miss
-	}{
-		{"met", sparse, "2s", exitPass, [2]int{0, 0}},
-		{"missed", "", "100ms", exitViolation, [2]int{0, 0}},
-		{"hidden in every seed", sparse, "100ms", exitUndecided, [2]int{seeds, seeds}},
-		{"hidden in a few", sparse, "250ms", exitUndecided, [2]int{1, seeds / 3}},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			t.Chdir(t.TempDir())
-			mustWrite(t, "s.toml", plan+row.load+"expect.max_unavailable = '"+row.limit+"'")
-			typed("sweep -keep 0 -jsonl all.jsonl" + batch)
-			hidden := strings.Count(contents(t, "all.jsonl"), `"set_aside":true`)
-			if hidden < row.hidden[0] || hidden > row.hidden[1] {
-				t.Fatalf("%d seeds hide a miss, want %d to %d", hidden, row.hidden[0], row.hidden[1])
-			}
-
-			for _, reader := range readers {
-				want := row.code
-				if reader.name == "rehearse" && want == exitUndecided {
-					want = exitViolation // its table shows the outage
-				}
-				code, output := reader.verdict(t)
-				if code != want {
-					t.Errorf("%s: got exit code %d, want %d\n%.1500s", reader.name, code, want, output)
-				} else if code == exitUndecided && !mentions(output, "This load hides a miss") {
-					t.Errorf("%s: got no hint\n%.1500s", reader.name, output)
-				}
-			}
-		})
-	}
+	t.Logf("%s: met %v, missed %v, which %d of %d runs hide", c.key, met, missed, hidden, seeds)
+	return hidden
 }
 
-// A fragileGuest is raftkv/raft, except that it calls fail once its log has 100 entries.
-type fragileGuest struct {
-	raft.Node
-	fail func()
+func leaderFault(verb, lasts string) string {
+	return fmt.Sprintf("fault = [{at = '2s', do = '%s', node = 'leader', for = '%s'}]", verb, lasts)
 }
 
-func (g *fragileGuest) View() guest.View           { return guest.ViewOf(&g.Node) }
-func (g *fragileGuest) Holds(m *raft.Message) bool { return !g.Keeps(m.Promise()) }
-
-func (g *fragileGuest) Step(in *raft.Input, out *raft.Output) {
-	g.Node.Step(in, out)
-	if g.LastIndex() >= 100 {
-		g.fail()
-	}
-}
-
-// registerFragile registers a [fragileGuest], and returns the count of its first server's starts.
-func registerFragile(name string, fail func()) (starts *int) {
-	starts = new(int)
-	start := func(s *guest.Start, out *raft.Output) guest.Guest {
-		g := &fragileGuest{fail: fail}
-		g.Init(s.ID, s.Founders, s.Options, out)
-		if s.Again {
-			g.Restart(s.Disk, out)
-		} else if s.ID == 1 {
-			*starts++
-		}
-		return g
-	}
-	guest.Register(guest.Protocol{Name: name, Source: emptySource, Start: start, Repairs: true})
-	return starts
-}
-
-// sparseLoad has about 30 requests, and its repetition has 200. Both meet its limit.
-const sparseLoad = threeServers + `workload = {stop = "10s", think_time = "1s", retry = "50ms"}
-fault = [{at = "2s", do = "crash", node = "follower", for = "1s"}]
-expect.max_cost.p99 = "321ms"
-`
-
-// TestRepetition_ChangesNoOutput compares a run that is repeated with one whose limit is too
-// generous for that.
-func TestRepetition_ChangesNoOutput(t *testing.T) {
-	starts := registerFragile("counted", func() {})
-	saved := []string{"result.json", "scenario.toml", "trace.jsonl", "history.jsonl", "index.html"}
-	wallTime := regexp.MustCompile(`"wall_ns":\d+`)
-	for _, protocol := range []string{"raft", "counted"} {
-		t.Run(protocol, func(t *testing.T) {
-			run := func(limit string) (outputs map[string]string, runs int) {
-				*starts = 0
-				file := strings.Replace(sparseLoad, "321ms", limit, 1) + "protocol = '" + protocol + "'"
-				checkSteps(t, file, verdictStep{exitPass, "run s.toml -seed 1 -q -out saved"})
-				runs = *starts
-				_, timeline, _ := typed("run s.toml -seed 1")
-				outputs = map[string]string{"the timeline and the verdict": timeline}
-				for _, name := range saved {
-					outputs[name] = contents(t, "saved/"+name)
-				}
-				for name, text := range outputs {
-					outputs[name] = wallTime.ReplaceAllString(strings.ReplaceAll(text, limit, "LIMIT"), "")
-				}
-				return outputs, runs
-			}
-			got, withRepetition := run("321ms")
-			want, without := run("54.321s")
-			if protocol == "counted" && withRepetition <= without {
-				t.Errorf("got %d simulations, want more than the %d of a generous limit", withRepetition, without)
-			}
-			for name := range want {
-				if got[name] != want[name] {
-					t.Errorf("the repetition changes %s:\n%.3000s\nwant\n%.3000s", name, got[name], want[name])
-				}
-			}
-		})
-	}
-}
-
-func TestRepetition_FailureIsNoPass(t *testing.T) {
-	defer func(limit time.Duration) { watchdog.Limit = limit }(watchdog.Limit)
+func TestSweep_AgreesWithAConstantRate(t *testing.T) {
 	for _, test := range []struct {
-		name  string
-		fail  func()
-		limit time.Duration // of the watchdog
-		code  int           // with the hint's load
-		shows string
+		sweptLimit
+		hides bool // only steady requests can detect the miss in some runs
 	}{
-		{"panics-under-load", func() { panic("the log is full") }, time.Hour, exitViolation, "the log is full"},
-		{"hangs-under-load", func() { select {} }, 300 * time.Millisecond, exitUndecided, "did not return"},
+		{sweptLimit{"silent leader", sweptP99, 6, "20ms", leaderFault("power_loss", "2s")}, true},
+		{sweptLimit{"brief stall", sweptP99, 10, "20ms", leaderFault("stall_store", "300ms")}, true},
+		{sweptLimit{"sparse load", sweptOutage, 6, "2s", leaderFault("pause", "3s")}, true},
+		{sweptLimit{"rare outage", sweptP99, 100, "2s", "num_clients = 20\n" + leaderFault("crash", "5s")}, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			watchdog.Limit = test.limit
-			registerFragile(test.name, test.fail)
-			checkSteps(t, sparseLoad+"protocol = '"+test.name+"'",
-				verdictStep{exitPass, "run s.toml -q -seed 1 -set expect.max_cost.p99=1m"},
-				verdictStep{exitUndecided, "sweep s.toml -seeds 1-2 -keep 0 -j 1 -jsonl runs.jsonl"})
-			runs := contents(t, "runs.jsonl")
-			if strings.Count(runs, `"reasons":["steady_failure"]`) != 2 || strings.Contains(runs, "set_aside") {
-				t.Errorf("want two runs with the reason steady_failure, and none set aside; got\n%s", runs)
-			}
-			line := "run s.toml -q -seed 1" + followHint(t, "s.toml")
-			if code, stdout, stderr := typed(line); code != test.code || !mentions(stdout, test.shows) {
-				t.Errorf("sim %s: got exit code %d, want %d and %q\n%s%s",
-					line, code, test.code, test.shows, stdout, stderr)
+			if hidden := test.check(t, deeptest.Of(8, 100)); test.hides && hidden == 0 {
+				t.Error("every run misses the limit by itself, so the case does not test steady requests")
 			}
 		})
+	}
+}
+
+func TestSweep_AgreesWithAConstantRateInGeneratedCases(t *testing.T) {
+	deeptest.Only(t, "each case takes four sweeps of 100 seeds")
+	for number := range uint64(6) {
+		r := rand.New(rand.NewPCG(number, 0))
+		choose := func(all ...string) string { return all[r.IntN(len(all))] }
+		verb := []string{"crash", "power_loss", "pause", "isolate", "stall_store", "restart"}[number%6]
+		c := sweptLimit{
+			key:       choose(sweptP99, sweptP99, sweptOutage, sweptP50),
+			seconds:   6 + r.IntN(5),
+			thinkTime: choose("20ms", "200ms", "1s"),
+			cluster: fmt.Sprintf("num_clients = %s\nraft.election_timeout = '%s'\n%s", choose("2", "3", "8"),
+				choose("150ms..300ms", "400ms..800ms"), leaderFault(verb, choose("500ms", "1500ms", "3s"))),
+		}
+		t.Run(fmt.Sprint(number), func(t *testing.T) { c.check(t, 100) })
+	}
+}
+
+// TestSweep_RarelyPassesANarrowMiss sweeps the example of scenarios.md, whose failover delays just over
+// 1% of the requests. Steady requests may exceed a limit by a tenth, so a few runs can pass.
+func TestSweep_RarelyPassesANarrowMiss(t *testing.T) {
+	inLimits(t)
+	const example = "steady/fail-brief-failover.toml -seeds 1-20"
+	if code, passed := sweepPasses(t, example); code != exitUndecided || passed > 3 {
+		t.Errorf("got exit code %d and %d passes, want %d and at most 3", code, passed, exitUndecided)
+	}
+	const constant = " -set workload={arrivals={rate=100,dist='constant'},retry='50ms'}"
+	if code, passed := sweepPasses(t, example+constant); code != exitViolation || passed != 0 {
+		t.Errorf("at a constant rate, got exit code %d and %d passes, want %d and none", code, passed, exitViolation)
+	}
+}
+
+func TestSweep_AdvisedLoadWaitsForASilentLeader(t *testing.T) {
+	inLimits(t)
+	const advised = "steady/fail-power-loss.toml -seeds 1-3 -set workload.arrivals={rate=100,dist='constant'}"
+	if code, passed := sweepPasses(t, advised); code != exitViolation || passed != 0 {
+		t.Errorf("got exit code %d and %d passes, want %d and none", code, passed, exitViolation)
 	}
 }
