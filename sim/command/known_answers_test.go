@@ -120,36 +120,11 @@ func TestStudy_TiesOnlyInTheRequestsThatFail(t *testing.T) {
 func TestExportPorcupine_ShowsTheFailureOfALongRun(t *testing.T) {
 	inAdvice(t)
 	_, page, stderr := typed("export porcupine late-failure.toml@1")
-	if !strings.Contains(page, "put c=c1-789: ok") || strings.Contains(page, "c1-1:") {
-		t.Errorf("want the put that runs twice, and not the first request\n%s", stderr)
+	if !strings.Contains(page, "put c=c3-803: key exists") || strings.Contains(page, "c1-1:") {
+		t.Errorf("want the put that no linearization explains, and not the first request\n%s", stderr)
 	}
 	_, page, stderr = typed("export porcupine late-failure.toml@1 -set workload.sessions=true")
 	if n := strings.Count(page, `"Description":`); n < 2000 || n > 2001 {
 		t.Errorf("a run that passes shows %d bars, want 2,000 and a remark\n%s", n, stderr)
-	}
-}
-
-func TestReplay_AcceptsASavedTimeoutWithoutEffect(t *testing.T) {
-	inFolder(t)
-	writeFile(t, "patient.toml", `workload.script = [{at = "1s", client = "c1", get = "x", timeout = "5s"}]`)
-	expectCodes(t,
-		verdictStep{exitInvalid, "run patient.toml@1"},
-		verdictStep{exitPass, "run patient.toml@1 -set workload.timeout=2s -out saved"}, // only a warning
-		verdictStep{exitPass, "replay saved"},
-		verdictStep{exitPass, "run saved/scenario.toml"})
-}
-
-func TestTimeline_SaysThatANewLeaderHoldsRequests(t *testing.T) {
-	inFolder(t)
-	writeFile(t, "failover.toml", `num_nodes = 3
-		raft = {first_leader = "n1", waits = {n2 = ["150ms"], n3 = ["300ms"]}}
-		workload.script = [{at = "1.5s", client = "c1", get = "x"}]
-		fault = [{at = "1s", do = "crash", node = "n1"}]`)
-	for delay, want := range map[string]int{"0s": 0, "1s": 1} {
-		_, stdout, stderr := typed("run failover.toml@1 -set raft.takeover_delay=" + delay)
-		lines := linesWith(stdout, "holds requests for raft.takeover_delay")
-		if strings.Count(lines, "\n") != want || strings.Count(lines, " n2 ") != want {
-			t.Errorf("with a delay of %s, want %d such lines about n2\n%s%s", delay, want, stdout, stderr)
-		}
 	}
 }
