@@ -108,7 +108,7 @@ func TestSweep_AgreesWithAConstantRate(t *testing.T) {
 	}{
 		{sweptLimit{"silent leader", sweptP99, 6, "20ms", leaderFault("power_loss", "2s")}, true},
 		{sweptLimit{"brief stall", sweptP99, 10, "20ms", leaderFault("stall_store", "300ms")}, true},
-		{sweptLimit{"sparse load", sweptOutage, 6, "2s", leaderFault("pause", "3s")}, true},
+		{sweptLimit{"sparse load", sweptOutage, 6, "4s", leaderFault("pause", "3s")}, true},
 		{sweptLimit{"rare outage", sweptP99, 100, "2s", "num_clients = 20\n" + leaderFault("crash", "5s")}, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -148,6 +148,14 @@ func TestSweep_RarelyPassesANarrowMiss(t *testing.T) {
 	if code, passed := sweepPasses(t, example+constant); code != exitViolation || passed != 0 {
 		t.Errorf("at a constant rate, got exit code %d and %d passes, want %d and none", code, passed, exitViolation)
 	}
+}
+
+func TestSavedRun_KeepsAPercentileBeyondGiveUpUntested(t *testing.T) {
+	checkSteps(t, threeServers+`duration = "10s"
+fault = [{at = "3s", do = "crash", nodes = ["n1", "n2"], for = "5s"}]
+workload = {arrivals.rate = 50, retry = "100ms", give_up = "1s"}
+expect.max_cost.p99 = "30s"`,
+		verdictStep{exitUndecided, "run -q -seed 1 s.toml -out saved"}, verdictStep{exitUndecided, "replay -q saved"})
 }
 
 func TestSweep_AdvisedLoadWaitsForASilentLeader(t *testing.T) {

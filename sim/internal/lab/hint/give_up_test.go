@@ -16,11 +16,9 @@ func TestPercentile_BeyondGiveUpIsUntested(t *testing.T) {
 		fault = [{at = "3s", do = "crash", nodes = ["n1", "n2"], for = "5s"}]
 		expect.max_cost.p99 = "30s"`
 	const p50 = "expect.max_cost={p50='30s'}"
-	saved := string((&remarkCase{text: lostQuorum}).read(t).TOML())
 	for _, c := range []remarkCase{
 		{name: "p99", text: lostQuorum, status: lab.Undecided},
 		{name: "explicit route", text: lostQuorum, overrides: []string{"workload.route=leader"}, status: lab.Undecided},
-		{name: "saved run", text: saved, status: lab.Undecided},
 		{name: "p50", text: lostQuorum, overrides: []string{p50, "fault[0].at=1s", "fault[0].for=8s"},
 			status: lab.Undecided},
 
