@@ -128,3 +128,28 @@ func TestExportPorcupine_ShowsTheFailureOfALongRun(t *testing.T) {
 		t.Errorf("a run that passes shows %d bars, want 2,000 and a remark\n%s", n, stderr)
 	}
 }
+
+func TestReplay_AcceptsASavedTimeoutWithoutEffect(t *testing.T) {
+	inFolder(t)
+	writeFile(t, "patient.toml", `workload.script = [{at = "1s", client = "c1", get = "x", timeout = "5s"}]`)
+	expectCodes(t,
+		verdictStep{exitInvalid, "run patient.toml@1"},
+		verdictStep{exitPass, "run patient.toml@1 -set workload.timeout=2s -out saved"}, // only a warning
+		verdictStep{exitPass, "replay saved"},
+		verdictStep{exitPass, "run saved/scenario.toml"})
+}
+
+func TestTimeline_SaysThatANewLeaderHoldsRequests(t *testing.T) {
+	inFolder(t)
+	writeFile(t, "failover.toml", `num_nodes = 3
+		raft = {first_leader = "n1", waits = {n2 = ["150ms"], n3 = ["300ms"]}}
+		workload.script = [{at = "1.5s", client = "c1", get = "x"}]
+		fault = [{at = "1s", do = "crash", node = "n1"}]`)
+	for delay, want := range map[string]int{"0s": 0, "1s": 1} {
+		_, stdout, stderr := typed("run failover.toml@1 -set raft.takeover_delay=" + delay)
+		lines := linesWith(stdout, "holds requests for raft.takeover_delay")
+		if strings.Count(lines, "\n") != want || strings.Count(lines, " n2 ") != want {
+			t.Errorf("with a delay of %s, want %d such lines about n2\n%s%s", delay, want, stdout, stderr)
+		}
+	}
+}
