@@ -155,7 +155,8 @@ func TestSavedRun_KeepsAPercentileBeyondGiveUpUntested(t *testing.T) {
 fault = [{at = "3s", do = "crash", nodes = ["n1", "n2"], for = "5s"}]
 workload = {arrivals.rate = 50, retry = "100ms", give_up = "1s"}
 expect.max_cost.p99 = "30s"`,
-		verdictStep{exitUndecided, "run -q -seed 1 s.toml -out saved"}, verdictStep{exitUndecided, "replay -q saved"})
+		verdictStep{exitUndecided, "run -q -seed 1 s.toml -out saved"}, verdictStep{exitUndecided, "replay -q saved"},
+		verdictStep{exitUndecided, "run -q -seed 2 saved/scenario.toml"})
 }
 
 func TestSweep_AdvisedLoadWaitsForASilentLeader(t *testing.T) {
