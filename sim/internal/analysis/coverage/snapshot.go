@@ -10,7 +10,7 @@ func (d *diskView) onSnapshotWritten(r *record.Record) {
 	if r.Number != 0 { // 0 means a snapshot file, which is already durable
 		d.written = r.Number
 	}
-	if !r.Success {
+	if !r.KeepsLog() {
 		d.last = r.Index // the snapshot replaces the whole log
 	}
 }
@@ -34,15 +34,15 @@ func (w *Watch) onSnapshotInstalled(r *record.Record, s *serverView) {
 	w.updateLagging(s)
 	follows := s.last.Index > r.Index
 	switch {
-	case follows && r.Success:
+	case follows && r.KeepsLog():
 		w.mark(SnapshotKeptLog)
 	case follows:
 		w.mark(SnapshotDroppedLog)
 	}
-	if !follows || !r.Success {
+	if !follows || !r.KeepsLog() {
 		s.last = raft.LogState{Index: r.Index, Term: r.EntryTerm}
 	}
-	if s.configurations.current.from <= r.Index || !r.Success {
+	if s.configurations.current.from <= r.Index || !r.KeepsLog() {
 		s.configurations.add(r.Index, r.Membership)
 	}
 	s.commit = r.Index

@@ -127,10 +127,10 @@ func (l *Log) dropConfigurations(after raft.Index) {
 	}
 }
 
-// installSnapshot replaces the entries that the snapshot in r covers. Unless r.Success is set, it
+// installSnapshot replaces the entries that the snapshot in r covers. Unless r keeps the log, it
 // also discards all later entries.
 func (l *Log) installSnapshot(r *record.Record) {
-	if !r.Success {
+	if !r.KeepsLog() {
 		l.clear()
 		l.grow(r.Index, r.EntryTerm)
 	}

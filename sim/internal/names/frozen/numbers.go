@@ -1,0 +1,11 @@
+package frozen
+
+// In some fields of a record, zero has a meaning of its own. It is file format and must not change.
+const (
+	// Operator is the Client of the operator's requests, such as probes.
+	Operator = 0
+	// NotInLog is the EntryTerm of a response that no entry has produced, as for a ReadIndex read.
+	NotInLog = 0
+	// SnapshotFile is the Number of a snapshot that is written to its own file.
+	SnapshotFile = 0
+)
