@@ -2,6 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -112,7 +113,7 @@ func (w *World) routeAnswer(from raft.ServerID, a *server.Answer) {
 	switch {
 	case w.phase.halted:
 		w.manual.onResponse(from, a)
-	case a.Request.Client == 0:
+	case a.Request.Client == frozen.Operator:
 		w.evidence.onAnswer(a)
 	default:
 		w.clients.sendResponse(from, a)

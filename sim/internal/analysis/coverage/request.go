@@ -57,8 +57,8 @@ func (s *pendingReads) drop() {
 // onAnswered classifies a served read. A read served in the event that accepted it needed no
 // heartbeat round, so it is a lease read, unless the server is a majority by itself.
 func (w *Watch) onAnswered(r *record.Record, s *serverView) {
-	if r.EntryTerm != 0 {
-		return // the request went through the log
+	if r.EntryTerm != frozen.NotInLog {
+		return
 	}
 	w.mark(ReadAnswered)
 	if s.reads.open > 0 {

@@ -2,12 +2,13 @@ package coverage
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/record"
 )
 
 func (d *diskView) onSnapshotWritten(r *record.Record) {
 	d.snapshot = r.Number
-	if r.Number != 0 { // 0 means a snapshot file, which is already durable
+	if r.Number != frozen.SnapshotFile { // that is already durable
 		d.written = r.Number
 	}
 	if !r.KeepsLog() {

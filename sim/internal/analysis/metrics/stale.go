@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -105,7 +106,9 @@ func (a *staleMeter) observe(r *record.Record) {
 	}
 }
 
-func isFromStore(r *record.Record) bool { return r.EntryTerm == 0 && r.Outcome.Answered() }
+func isFromStore(r *record.Record) bool {
+	return r.EntryTerm == frozen.NotInLog && r.Outcome.Answered()
+}
 
 // onApplied records whether an entry changes its key, by comparing store digests. An entry in a
 // client session always changes the digest, so onApplied also checks the entry's outcome.

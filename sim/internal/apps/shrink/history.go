@@ -65,14 +65,14 @@ func (h *shrinker) observe() *history {
 		case record.BecameLeader:
 			leader = r.Server
 		case record.FaultBegan:
-			f := c.Faults[r.Number-1]
-			all[r.Number-1] = injection{
+			f := c.Faults[fault.IndexOf(r)]
+			all[fault.IndexOf(r)] = injection{
 				listed: f, actual: asInjected(f, r), leader: leader, event: r.Event,
 				context: stepContext{role: steps.servers[r.Server].role},
 				ahead:   steps.isAhead(r.Server),
 			}
 		case record.FaultEnded:
-			if f := &all[r.Number-1].actual; f.For != 0 {
+			if f := &all[fault.IndexOf(r)].actual; f.For != 0 {
 				f.For = max(1, r.At.Sub(f.At))
 			}
 		}
