@@ -206,7 +206,8 @@ func repeat(pending []*property) error {
 		used += p.cpu - before
 		pending = slices.DeleteFunc(pending, func(p *property) bool {
 			isOutOfTime := p.cpu >= *each || used >= *total
-			return p.isSkipped || p.runs >= *seeds || p.runs > 0 && isOutOfTime
+			isDone := p.isSkipped || p.runs >= *seeds
+			return isDone || (p.runs > 0 && isOutOfTime) // each property runs at least once
 		})
 	}
 	return nil

@@ -139,8 +139,9 @@ func suggestFlag(command, flag string, flags []string) string {
 
 // valueFrom consumes the flag's value from args, the arguments that follow the flag.
 func (f *flagDefinition) valueFrom(args []string) (value string, rest []string, err error) {
+	hasNumber := len(args) > 0 && isNumber(args[0]) // any other word is an operand
 	switch {
-	case f.placeholder == "" || f.isOptional() && (len(args) == 0 || !isNumber(args[0])):
+	case f.placeholder == "" || (f.isOptional() && !hasNumber):
 		return "true", args, nil
 	case len(args) == 0:
 		return "", nil, fmt.Errorf("flag needs an argument: -%s", f.name)

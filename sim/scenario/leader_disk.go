@@ -75,5 +75,6 @@ func maySlowLeaderDisk(c *world.Config) bool {
 	differs := slices.ContainsFunc(c.Own, func(o world.Own) bool {
 		return o.Fsync != nil && o.Fsync.Usual() > c.Server.Disk.Fsync.Usual()
 	})
-	return (isListed || isRandom) && !c.UnmodeledStalls || differs || c.Server.Disk.Tail.Rate != 0
+	hasFault := (isListed || isRandom) && !c.UnmodeledStalls
+	return hasFault || differs || c.Server.Disk.Tail.Rate != 0
 }

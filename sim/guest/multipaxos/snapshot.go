@@ -78,7 +78,8 @@ func (s *node) install(snapshot raft.Snapshot, out *raft.Output) {
 
 // onInstalled resumes replication with the first slot after the snapshot.
 func (s *node) onInstalled(m *message, out *raft.Output) {
-	if !m.rejected && m.ballot == s.ballot && (s.role == raft.Leader || s.announcing) {
+	replicates := s.role == raft.Leader || s.announcing
+	if !m.rejected && m.ballot == s.ballot && replicates {
 		p := &s.progress[m.from]
 		p.accepted = max(p.accepted, m.snapshot.Index)
 		p.sent = max(p.sent, p.accepted)

@@ -82,7 +82,11 @@ func ShellEscape(s, quote string) string {
 	var b strings.Builder
 	for _, c := range s {
 		bare := c >= 0x80 || strings.ContainsRune(harmless+"-+=,:@%", c)
-		if quote == "" && !bare || quote != "" && strings.ContainsRune(special, c) {
+		needsEscape := !bare
+		if quote != "" {
+			needsEscape = strings.ContainsRune(special, c)
+		}
+		if needsEscape {
 			b.WriteByte('\\')
 		}
 		b.WriteRune(c)

@@ -162,8 +162,8 @@ func (in *faultInjector) finishShutdown(i int) bool {
 func (in *faultInjector) awaitedShutdown(f *fault.Fault) int {
 	for _, s := range in.shutdowns {
 		mayTarget := f.Node.Kind > fault.Named || f.Node.Servers&s.targets != 0
-		if f.Do == record.Restart && mayTarget ||
-			f.Do == record.Reinstall || f.Do == record.ForceCluster {
+		replacesDisks := f.Do == record.Reinstall || f.Do == record.ForceCluster
+		if (f.Do == record.Restart && mayTarget) || replacesDisks {
 			return s.fault
 		}
 	}

@@ -248,7 +248,8 @@ func (s valueShape) fits(calls []jepsenCall, begins func(*edn.Value) bool) bool 
 			outer = second(outer)
 		}
 		inner := second(outer)
-		if inner == nil || !begins(&outer.Items[0]) || c.function == "cas" && second(inner) == nil {
+		isBareCas := c.function == "cas" && second(inner) == nil // its pair is [old new]
+		if inner == nil || !begins(&outer.Items[0]) || isBareCas {
 			return false
 		}
 	}

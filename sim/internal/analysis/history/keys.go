@@ -53,7 +53,8 @@ func (h *History) classifyKeys(calls []jepsenCall, s valueShape) map[string]*key
 		k := keys[key]
 		k.note(c, s)
 		hasAppends = hasAppends || k.hasAppend
-		hasStrings = hasStrings || k.getsEmptyString || k.getsString && k.hasAppend
+		getsAppended := k.getsString && k.hasAppend
+		hasStrings = hasStrings || k.getsEmptyString || getsAppended
 	}
 
 	h.Tokens = splitList

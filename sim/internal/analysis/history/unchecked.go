@@ -96,8 +96,8 @@ func (k *keyUse) read(c *jepsenCall, s valueShape) error {
 // register, such as a counter that starts at 0.
 func (k *keyUse) mayBeOtherType(o *record.Operation) bool {
 	isChanged := k.firstChange != nil && !k.isBeyond(k.firstChange.op.Invoked)
-	return k.kind == registerKey && o.Action == record.Get && o.Outcome == record.OK &&
-		(!isChanged || o.Read == "[]")
+	mayBeEmpty := !isChanged || o.Read == "[]"
+	return k.kind == registerKey && o.Action == record.Get && o.Outcome == record.OK && mayBeEmpty
 }
 
 // admit counts c, and adds it to the requests unless it begins beyond the limit of its key. Every

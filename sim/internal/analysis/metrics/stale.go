@@ -124,7 +124,9 @@ func (a *staleMeter) onApplied(r *record.Record) {
 		c.doneAt = r.Index
 		a.commands[r.Digest] = c
 	}
-	if c.writes && changes && (r.Outcome == 0 || r.Success && r.Outcome == record.OK) {
+	hasNoSession := r.Outcome == 0
+	hasSucceeded := r.Success && r.Outcome == record.OK
+	if c.writes && changes && (hasNoSession || hasSucceeded) {
 		a.changes[c.key] = append(a.changes[c.key], r.Index)
 	}
 }

@@ -83,8 +83,9 @@ func (l *Log) Progress() *Progress {
 func (l *Log) expected() (ids []raft.ServerID) {
 	for i := range l.servers {
 		id := raft.ServerID(i)
-		if l.servers[id].isUp && (l.members == 0 || l.members.Has(id)) &&
-			(l.healed.Kind == 0 || l.healed.Servers.Has(id)) {
+		isMember := l.members == 0 || l.members.Has(id)
+		isHealed := l.healed.Kind == 0 || l.healed.Servers.Has(id)
+		if l.servers[id].isUp && isMember && isHealed {
 			ids = append(ids, id)
 		}
 	}
@@ -250,8 +251,8 @@ func (p *Progress) serverLines() (lines []string) {
 // cannotCampaign reports whether a voter knows of no leader and has no election timer running.
 func (l *Log) cannotCampaign(id raft.ServerID) bool {
 	s := &l.servers[id]
-	return s.hasTimer && (s.deadline == vtime.Never || s.deadline < l.last.At) &&
-		s.leader == raft.None && l.voters.Has(id)
+	isStopped := s.deadline == vtime.Never || s.deadline < l.last.At
+	return s.hasTimer && isStopped && s.leader == raft.None && l.voters.Has(id)
 }
 
 func (p *Progress) linkLines() (lines []string) {

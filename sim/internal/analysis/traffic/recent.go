@@ -86,9 +86,10 @@ func (l *Log) collect(
 	isComplete, left := true, describedMax
 	for i, s := range steps {
 		var link *linkState
+		isShownLater := s.request != nil && !s.isReturn // a late reply appears when it returns
 		if s.Kind == record.Sent && s.Server == id {
 			link = &links[0][s.Peer]
-		} else if s.Kind == record.Delivered && s.Peer == id && (s.request == nil || s.isReturn) {
+		} else if s.Kind == record.Delivered && s.Peer == id && !isShownLater {
 			link = &links[1][s.Server]
 		}
 		if link == nil || link.isFull {

@@ -132,10 +132,11 @@ func (g *Generator) excludes(f fault.Fault) bool {
 	p := c.Nemesis
 	sets := func(key string) bool { return g.template.Says("nemesis", key) }
 	hasPatterns := slices.Max(p.Kinds[fault.Bridge:]) > 0 // these combine many verbs
-	isListed := p.Kinds[f.Do] > 0 || f.Do == record.Isolate && p.Kinds[record.Cut] > 0 ||
-		f.Do == record.Stall
+	isListedAsCut := f.Do == record.Isolate && p.Kinds[record.Cut] > 0
+	isListed := p.Kinds[f.Do] > 0 || isListedAsCut || f.Do == record.Stall
 	isEarly := f.AtMoment() && f.At < p.Start
-	return sets("kinds") && !hasPatterns && !isListed || sets("start") && isEarly
+	isOtherKind := sets("kinds") && !hasPatterns && !isListed
+	return isOtherKind || (sets("start") && isEarly)
 }
 
 // takesDownTooMany reports whether the settings keep a majority running, but the timed faults that

@@ -251,7 +251,8 @@ func (b *Bug) otherScenarios(root string) (scenarios []string, err error) {
 func sourceHash(root string) (string, error) {
 	hash := sha256.New()
 	read := func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || !isSource(name) && filepath.Ext(name) != extension {
+		affectsResults := isSource(name) || filepath.Ext(name) == extension
+		if err != nil || d.IsDir() || !affectsResults {
 			return err
 		}
 		if strings.HasPrefix(d.Name(), ".") { // such as an editor's lock

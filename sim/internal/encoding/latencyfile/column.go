@@ -144,7 +144,8 @@ func (h *tableHead) columnError(columns []int, what string) *Problem {
 func unitIn(name string) (unit vtime.Duration) {
 	words := wordsOf(name)
 	for i, word := range words {
-		if u := unitOf(word); u != 0 && u <= vtime.Second && (len(word) > 1 || i == len(words)-1) {
+		mayBeUnit := len(word) > 1 || i == len(words)-1
+		if u := unitOf(word); u != 0 && u <= vtime.Second && mayBeUnit {
 			unit = u
 		}
 	}

@@ -32,15 +32,17 @@ func (h *tableHead) checkSummary(durations int) *Problem {
 		isEven := 10*uneven <= len(h.rows) // allow for a few rows such as 99.9
 		isSummary := false
 		name := h.name(column)
+		isConstant := step == 0 && uneven == 0
 		switch {
 		case containsWord(name, bucketWords):
-			isSummary = column == durations || h.hasDigits(column) &&
-				(h.width > 2 || !h.numbersRows(column))
+			isRowNumber := h.width <= 2 && h.numbersRows(column)
+			isSummary = column == durations || (h.hasDigits(column) && !isRowNumber)
 		case column == durations:
 		case strings.EqualFold(name, "n"): // not n1, which names a server
-			isSummary = !(step == 0 && uneven == 0 || h.numbersRows(column))
+			isSummary = !isConstant && !h.numbersRows(column)
 		case containsWord(name, countWords): // equal counts and row numbers are harmless
-			isSummary = !(step == 0 && uneven == 0 || step == vtime.Second && isEven)
+			countsUp := step == vtime.Second && isEven
+			isSummary = !isConstant && !countsUp
 		case containsWord(name, percentileWords), column == 0 && h.hasPercentileLabels():
 			isSummary = !isEven || first > step
 		}

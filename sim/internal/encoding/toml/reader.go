@@ -73,7 +73,8 @@ func (r *Reader) CheckOverridden(root *Node, set []Assignment, read func()) {
 // the file omits the table.
 func (r *Reader) ShouldCrossCheck(n *Node) bool {
 	// Defaults are always valid.
-	return !r.SkipCrossChecks || n != nil && (n.replaced || n.At.source == nil)
+	isOverridden := n != nil && (n.replaced || n.At.source == nil)
+	return !r.SkipCrossChecks || isOverridden
 }
 
 // Assign applies the assignments to a document in order.

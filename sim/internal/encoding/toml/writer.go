@@ -125,8 +125,8 @@ const commentColumn = 48
 func file(settings []Setting, comments bool) string {
 	parts := make([]string, 0, 5*len(settings))
 	for i, s := range settings {
-		if s.Table != "" && (i == 0 || s.Table != settings[i-1].Table ||
-			s.Element != settings[i-1].Element) {
+		opensTable := i == 0 || s.Table != settings[i-1].Table || s.Element != settings[i-1].Element
+		if s.Table != "" && opensTable {
 			parts = append(parts, "\n", s.Table, "\n")
 		}
 		if comments && s.Remark != "" {

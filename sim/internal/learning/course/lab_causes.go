@@ -34,8 +34,11 @@ func (h *labHistory) sinceFirstVote() (events []record.Record, term raft.Term) {
 	second := h.cause()
 	term = termOfVote(&second)
 	for _, e := range h.events {
-		if e.Server == second.Server && !isOutput(&e) &&
-			(events != nil || strings.HasPrefix(e.Text, votePrefix) && termOfVote(&e) == term) {
+		if e.Server != second.Server || isOutput(&e) {
+			continue
+		}
+		hasVoted := events != nil
+		if hasVoted || (strings.HasPrefix(e.Text, votePrefix) && termOfVote(&e) == term) {
 			events = append(events, e)
 		}
 	}
@@ -53,8 +56,9 @@ func (h *labHistory) electionSection(id string) []string {
 	case "two-leaders":
 		title := fmt.Sprintf("Leaders of term %d, and the votes that are known:", cause.Term)
 		return h.section(title, shownEvents, func(e *record.Record) bool {
-			return e.Kind == record.BecameLeader && e.Term == cause.Term ||
-				strings.HasPrefix(e.Text, votePrefix) && termOfVote(e) == cause.Term
+			isWin := e.Kind == record.BecameLeader && e.Term == cause.Term
+			isVote := strings.HasPrefix(e.Text, votePrefix) && termOfVote(e) == cause.Term
+			return isWin || isVote
 		})
 	}
 	return nil
@@ -104,8 +108,9 @@ func (h *labHistory) messageSections(r *lab.Result, id string, server raft.Serve
 	// If two servers conflict, either may be at fault.
 	cause := h.cause()
 	first := slices.IndexFunc(h.causes, func(e record.Record) bool {
-		return e.Kind == cause.Kind && (id == "two-leaders" && e.Term == cause.Term ||
-			id == "divergence" && e.Index == cause.Index)
+		isSameTerm := id == "two-leaders" && e.Term == cause.Term
+		isSameEntry := id == "divergence" && e.Index == cause.Index
+		return e.Kind == cause.Kind && (isSameTerm || isSameEntry)
 	})
 	if first >= 0 && h.causes[first] != cause {
 		e := &h.causes[first]

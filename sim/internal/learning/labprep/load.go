@@ -235,8 +235,9 @@ func (p *pkg) function(receiver, name string) (found *ast.FuncDecl) {
 	for _, f := range p.files {
 		for _, d := range f.syntax.Decls {
 			d, ok := d.(*ast.FuncDecl)
-			if ok && d.Name.Name == name && (d.Recv == nil) == (receiver == "") &&
-				!f.isRemoved(d) && (found == nil || receiverOf(d) == "Raft") {
+			isMatch := ok && d.Name.Name == name && (d.Recv == nil) == (receiver == "") &&
+				!f.isRemoved(d)
+			if isMatch && (found == nil || receiverOf(d) == "Raft") {
 				found = d
 			}
 		}

@@ -66,7 +66,8 @@ func (f *file) replaceSystemCalls() {
 	for _, spec := range f.syntax.Imports {
 		used, seen := isUsed[spec.Path.Value]
 		isProfiler := importName(spec) == "_" && spec.Path.Value == `"net/http/pprof"`
-		if (seen && !used || isProfiler) && !f.isRemoved(spec) {
+		isUnused := seen && !used
+		if (isUnused || isProfiler) && !f.isRemoved(spec) {
 			f.replace(spec, `_ "unsafe"`)
 		}
 	}

@@ -136,8 +136,10 @@ func (r *Rehearsal) addTrials() {
 	for mode := range failureModes {
 		for step := noStep; step <= len(r.steps); step++ {
 			for v := range r.victims {
-				if v == noVictim && (mode > 0 || step == noStep) ||
-					r.victims[v].servers.Len() > 1 && mode > 0 {
+				// Without a victim, the mode does not matter, and only a step can cause an outage.
+				isRedundant := v == noVictim && (mode > 0 || step == noStep)
+				isRegion := r.victims[v].servers.Len() > 1
+				if isRedundant || (isRegion && mode > 0) {
 					continue
 				}
 				r.trials = append(r.trials, trial{step, v, mode, r.isOutage(step, v)})
@@ -160,7 +162,8 @@ func (r *Rehearsal) isOutage(step, victim int) bool {
 		if from == vtime.Never {
 			continue
 		}
-		if state == needed && (step == noStep || initial != needed && initial != allVoters) {
+		wasTolerated := initial != needed && initial != allVoters // before the plan began
+		if state == needed && (step == noStep || wasTolerated) {
 			return true
 		}
 	}

@@ -83,8 +83,8 @@ func (all *RuleMatcher) match(r *record.Record, from, to Party) {
 		if rule.Request != 0 && !all.concern(rule, r) {
 			continue
 		}
-		if rule.From != from || rule.To != to || r.At < rule.Since ||
-			rule.Type != 0 && rule.Type != r.Message {
+		isOtherType := rule.Type != 0 && rule.Type != r.Message
+		if rule.From != from || rule.To != to || r.At < rule.Since || isOtherType {
 			continue
 		}
 		all.matched[i]++

@@ -60,7 +60,8 @@ func (c *Client) IsChallenger() bool {
 
 // HasNext reports whether the client has a request to begin.
 func (c *Client) HasNext() bool {
-	return c.Remaining() > 0 && (len(c.steps) > 0 && !c.isWaiting || !c.IsChallenger())
+	hasStep := len(c.steps) > 0 && !c.isWaiting
+	return c.Remaining() > 0 && (hasStep || !c.IsChallenger())
 }
 
 // WriteTo replaces the pending requests of the [Writer]. If the workload only reads, it writes just
@@ -122,7 +123,8 @@ func (c *Client) takeStep(o *record.Operation) {
 		action := c.action(c.stream.Draw(uint64(c.begun), random.Operation))
 		isSecondRead := hasRead && operation.Of(action).IsRead()
 		isAppend := action == record.Append && c.config.hasLists
-		if len(c.steps) > 0 && !action.SetsValue() && !isSecondRead || isAppend {
+		followsMix := len(c.steps) > 0 && !action.SetsValue() && !isSecondRead
+		if followsMix || isAppend {
 			c.last.action = action
 		}
 	}

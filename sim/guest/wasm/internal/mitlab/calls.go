@@ -98,8 +98,9 @@ var labFields = []Field{"Snapshot", "SnapshotIndex", "SnapshotTerm"}
 
 // fits reports whether a parameter can take an argument without changing its meaning.
 func fits(arg, parameter reflect.Type) bool {
-	return arg.AssignableTo(parameter) || isInteger(arg) && isInteger(parameter) ||
-		arg.Kind() == parameter.Kind() && arg.ConvertibleTo(parameter)
+	areIntegers := isInteger(arg) && isInteger(parameter)
+	isSameKind := arg.Kind() == parameter.Kind() && arg.ConvertibleTo(parameter)
+	return arg.AssignableTo(parameter) || areIntegers || isSameKind
 }
 
 func isInteger(t reflect.Type) bool { return reflect.Int <= t.Kind() && t.Kind() <= reflect.Uint64 }

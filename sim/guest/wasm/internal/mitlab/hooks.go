@@ -30,7 +30,8 @@ type Loop struct {
 func (l Loop) Next() Loop {
 	isBusy := l.fast >= busyAfter
 	l.count++
-	if l.count < busySample || l.count < loopSample && !isBusy || self == nil {
+	isEarly := l.count < busySample || (l.count < loopSample && !isBusy)
+	if isEarly || self == nil {
 		return l
 	}
 

@@ -251,8 +251,9 @@ func (d *decoder) instruction() instruction {
 			ok = in.op < opTruncSat+8
 		}
 	default:
-		ok = c <= opNop || c == opEnd || c == opReturn || c == opDrop || c == opSelect ||
-			c >= opI32Eqz && c <= opLastNumeric
+		isNumeric := c >= opI32Eqz && c <= opLastNumeric
+		isControl := c <= opNop || c == opEnd || c == opReturn
+		ok = isNumeric || isControl || c == opDrop || c == opSelect
 	}
 	d.failed = d.failed || !ok
 	return in

@@ -106,7 +106,8 @@ func (a *arranger) visit(n *node) {
 	for _, member := range component {
 		member.pending = false
 	}
-	if n.heads || len(component) == 1 && n.taken != n && n.next != n {
+	isAcyclic := len(component) == 1 && n.taken != n && n.next != n
+	if n.heads || isAcyclic {
 		a.items = append(a.items, item{node: n})
 		return
 	}

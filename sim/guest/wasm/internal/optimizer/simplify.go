@@ -193,8 +193,10 @@ const expandMax = 256
 // and reports whether it did.
 func (s *simplifier) expand(in instruction) bool {
 	length := s.top(0).n
-	if s.top(0).op != opI32Const || length <= 0 || length > expandMax ||
-		in.op == opMemoryFill && *s.top(1) != op(opI32Const, 0) {
+	if s.top(0).op != opI32Const || length <= 0 || length > expandMax {
+		return false
+	}
+	if in.op == opMemoryFill && *s.top(1) != op(opI32Const, 0) { // it does not zero
 		return false
 	}
 	s.drop()

@@ -26,8 +26,10 @@ var firstKeys = []string{
 // quotations.
 func normalized(line []byte) []byte {
 	at := bytes.IndexByte(line, '{')
-	if at < 0 || isOriginal(line[at:]) || !bytes.Contains(line[at:], []byte(`level"`)) ||
-		hasHclogHeader(line[at:]) && isCompact(line[at:]) {
+	if at < 0 || isOriginal(line[at:]) || !bytes.Contains(line[at:], []byte(`level"`)) {
+		return line
+	}
+	if hasHclogHeader(line[at:]) && isCompact(line[at:]) { // as hclog has written it
 		return line
 	}
 	return canonical(line)
