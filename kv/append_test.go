@@ -45,7 +45,9 @@ func TestRetriesAfterASnapshot(t *testing.T) {
 		s.Apply(1, kv.Command{Op: kv.OpenSession}.Encode())
 		s.Apply(2, kv.Command{Op: kv.Put, Key: "a", Value: "1"}.Encode())
 		c := test.command
-		c.Key, c.Session, c.Sequence = "a", 1, 1
+		c.Key = "a"
+		c.Session = 1
+		c.Sequence = 1
 		first := s.Apply(3, c.Encode())
 		if err := restored.Restore(string(s.AppendSnapshot(nil))); err != nil {
 			t.Fatal(err)

@@ -61,7 +61,8 @@ func TestNeighbouringStoresDiffer(t *testing.T) {
 				pairs = append(pairs, keys[i], values[choice-1])
 			}
 		}
-		digest, name := storeOf(t, pairs...).Digest(), fmt.Sprintf("%q", pairs)
+		digest := storeOf(t, pairs...).Digest()
+		name := fmt.Sprintf("%q", pairs)
 		if other, collides := seen[digest]; collides {
 			t.Fatalf("%s and %s both have digest %#x", name, other, digest)
 		}

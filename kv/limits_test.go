@@ -111,7 +111,8 @@ func TestManyKeysAndSessions(t *testing.T) {
 		{0, []int{127, 128, 255, 256, kv.DefaultSessionsMax, kv.DefaultSessionsMax + 1, kv.DefaultSessionsMax + 9}},
 		{1<<16 + 1, []int{kv.DefaultSessionsMax + 1, 1 << 14, 1 << 16}},
 	} {
-		s, other := new(kv.Store), new(kv.Store)
+		s := new(kv.Store)
+		other := new(kv.Store)
 		s.Reset(kv.Options{SessionsMax: test.room})
 		other.Reset(kv.Options{SessionsMax: test.room})
 		opened := 0
@@ -137,8 +138,10 @@ func TestManyKeysAndSessions(t *testing.T) {
 func TestSessionsKeepAnyNumbersAndBytes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s kv.Store
-		id, sequence := rapid.Uint64Range(2, 1<<63).Draw(t, "id"), rapid.Uint64Min(1).Draw(t, "sequence")
-		key, value := anyBytes(kv.MaxKey).Draw(t, "key"), anyValue(t)
+		id := rapid.Uint64Range(2, 1<<63).Draw(t, "id")
+		sequence := rapid.Uint64Min(1).Draw(t, "sequence")
+		key := anyBytes(kv.MaxKey).Draw(t, "key")
+		value := anyValue(t)
 		s.Apply(1, put(key, value))
 		s.Apply(id, openSession)
 		s.Apply(id+1, getIn(id, sequence, key))

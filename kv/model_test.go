@@ -56,7 +56,8 @@ func (m *model) apply(t *rapid.T, c kv.Command, want kv.Result) {
 }
 
 func (m *model) put(t *rapid.T) {
-	key, value := m.anyKey(t), anyValue(t)
+	key := m.anyKey(t)
+	value := anyValue(t)
 	want := kv.Result{Status: kv.KeyExists}
 	if _, exists := m.content[key]; !exists {
 		m.content[key] = value
@@ -66,7 +67,8 @@ func (m *model) put(t *rapid.T) {
 }
 
 func (m *model) write(t *rapid.T) {
-	key, value := m.anyKey(t), anyValue(t)
+	key := m.anyKey(t)
+	value := anyValue(t)
 	m.content[key] = value
 	m.apply(t, kv.Command{Op: kv.Write, Key: key, Value: value}, kv.Result{Status: kv.OK})
 }
@@ -76,7 +78,8 @@ func anyValue(t *rapid.T) string {
 }
 
 func (m *model) append(t *rapid.T) {
-	key, value := m.anyKey(t), anyValue(t)
+	key := m.anyKey(t)
+	value := anyValue(t)
 	m.content[key] += value
 	m.apply(t, kv.Command{Op: kv.Append, Key: key, Value: value}, kv.Result{Status: kv.OK})
 }

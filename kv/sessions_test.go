@@ -14,7 +14,8 @@ var openSession = kv.Command{Op: kv.OpenSession}.Encode()
 
 // inSession returns the command as a request of a session.
 func inSession(session, sequence uint64, c kv.Command) string {
-	c.Session, c.Sequence = session, sequence
+	c.Session = session
+	c.Sequence = sequence
 	return c.Encode()
 }
 
@@ -37,7 +38,8 @@ func replay(s *kv.Store, log ...string) (results []kv.Result) {
 func TestSessions(t *testing.T) {
 	ok := kv.Result{Status: kv.OK}
 	again := func(r kv.Result) kv.Result { r.Repeated = true; return r }
-	none, superseded := kv.Result{Status: kv.NoSession}, kv.Result{Status: kv.Superseded}
+	none := kv.Result{Status: kv.NoSession}
+	superseded := kv.Result{Status: kv.Superseded}
 	missing := kv.Result{Status: kv.KeyMissing}
 	for _, test := range []struct {
 		name string
@@ -217,7 +219,8 @@ func (o *oracle) apply(index uint64, c kv.Command) kv.Result {
 	result := kv.Result{Status: kv.Superseded}
 	if c.Sequence > of.sequence {
 		result = o.do(c)
-		of.sequence, of.last = c.Sequence, result
+		of.sequence = c.Sequence
+		of.last = result
 	} else if c.Sequence == of.sequence {
 		result = of.last
 		result.Repeated = true
@@ -311,7 +314,8 @@ func TestStoreFollowsAListOfSessions(t *testing.T) {
 func TestRequestsOfASessionDoNotAllocate(t *testing.T) {
 	var s kv.Store
 	replay(&s, openSession, put("a", "1"))
-	index, sequence := uint64(2), uint64(0)
+	index := uint64(2)
+	sequence := uint64(0)
 	encoded := make([]string, 300) // more than AllocsPerRun runs
 	for i := range encoded {
 		encoded[i] = getIn(1, uint64(i+1), "a")
@@ -319,7 +323,8 @@ func TestRequestsOfASessionDoNotAllocate(t *testing.T) {
 	assertNoAllocs(t, "get and its repetition", func() {
 		first := s.Apply(index+1, encoded[sequence])
 		second := s.Apply(index+2, encoded[sequence])
-		index, sequence = index+2, sequence+1
+		index += 2
+		sequence++
 		if first.Value != "1" || first.Repeated || second.Value != "1" || !second.Repeated {
 			t.Fatalf("%+v, then %+v", first, second)
 		}
@@ -351,7 +356,8 @@ func TestRebaseKeepsSessionIDsUnique(t *testing.T) {
 	got := replay(&s, openSession, rebase(100), openSession,
 		putIn(3, 1, "lost", "v"), putIn(103, 1, "new", "v"), putIn(1, 1, "kept", "v"),
 		rebase(100), openSession)
-	ok, opened := kv.Result{Status: kv.OK}, kv.Result{Status: kv.OK, SessionBase: 100}
+	ok := kv.Result{Status: kv.OK}
+	opened := kv.Result{Status: kv.OK, SessionBase: 100}
 	if want := []kv.Result{ok, ok, opened, {Status: kv.NoSession}, ok, ok, ok, opened}; !slices.Equal(got, want) {
 		t.Errorf("results %+v, want %+v", got, want)
 	}

@@ -27,7 +27,8 @@ func retainedBy(build func() any) int {
 func TestCompareAndSetFreesTheOldValue(t *testing.T) {
 	const keys, size = 50, 64 << 10
 	retained := retainedBy(func() any {
-		s, large := new(kv.Store), strings.Repeat("x", size)
+		s := new(kv.Store)
+		large := strings.Repeat("x", size)
 		for i := range keys {
 			key := strconv.Itoa(i)
 			s.Apply(1, put(key, large))

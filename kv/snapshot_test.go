@@ -170,7 +170,8 @@ func TestARestoredStoreBehavesLikeTheOther(t *testing.T) {
 	repeated, refused := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		o := &oracle{capacity: rapid.IntRange(1, 4).Draw(t, "room"), content: map[string]string{}}
-		one, other := new(kv.Store), usedStore()
+		one := new(kv.Store)
+		other := usedStore()
 		one.Reset(kv.Options{SessionsMax: o.capacity})
 		restored := false
 		var c kv.Command
@@ -252,7 +253,8 @@ func TestEqualStoresHaveEqualSnapshots(t *testing.T) {
 			})
 		}
 		room := rapid.IntRange(max(1, len(sessions)), 6).Draw(t, "room")
-		one, other := walk(t, room, content, sessions), walk(t, room, content, sessions)
+		one := walk(t, room, content, sessions)
+		other := walk(t, room, content, sessions)
 		if one != other {
 			t.Fatalf("snapshots %q and %q", one, other)
 		}

@@ -13,10 +13,12 @@ import (
 var sharedFields = []string{}
 
 func TestCopyFrom_SharesNoField(t *testing.T) {
-	original, twin := leaderWithAll(t), new(raft.Node)
+	original := leaderWithAll(t)
+	twin := new(raft.Node)
 	eachReference(reflect.ValueOf(original).Elem(), "Node", nil, fillReference)
 	twin.CopyFrom(original)
-	targets, shared := map[uintptr]bool{}, map[string]bool{}
+	targets := map[uintptr]bool{}
+	shared := map[string]bool{}
 	eachReference(reflect.ValueOf(original).Elem(), "Node", nil, func(_ string, v reflect.Value) {
 		targets[v.Pointer()] = !v.IsNil()
 	})

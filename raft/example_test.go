@@ -20,7 +20,8 @@ func Example() {
 	// step tells a node what happened, and carries out what the node then asks for.
 	var step func(id raft.ServerID, in raft.Input)
 	step = func(id raft.ServerID, in raft.Input) {
-		n, out := &nodes[id], &outs[id]
+		n := &nodes[id]
+		out := &outs[id]
 		n.Step(&in, out)
 		for _, m := range out.Messages {
 			m.Entries = slices.Clone(m.Entries) // the node reuses their memory

@@ -28,7 +28,8 @@ func TestFigure3_LeaderAppendOnly(t *testing.T) {
 }
 
 func TestFigure3_LogMatching(t *testing.T) {
-	one, other := followerIn(t, 1), followerIn(t, 1)
+	one := followerIn(t, 1)
+	other := followerIn(t, 1)
 	one.receives("n2->n1 AppendEntries term=1 prev=0:0 commit=0 entries=[1:1 x]")
 	other.receives("n2->n1 AppendEntries term=1 prev=0:0 commit=0 entries=[1:1 y]")
 	failsAtLast(t, "Log Matching: ", one.testServer, other.testServer)
@@ -38,7 +39,8 @@ func TestFigure3_LogMatching(t *testing.T) {
 }
 
 func TestFigure3_StateMachineSafety(t *testing.T) {
-	one, other := followerIn(t, 3, 1, 2), followerIn(t, 3, 1, 3)
+	one := followerIn(t, 3, 1, 2)
+	other := followerIn(t, 3, 1, 3)
 	one.receives("n2->n1 AppendEntries term=3 prev=2:2 commit=2 entries=[]")
 	other.receives("n2->n1 AppendEntries term=3 prev=2:3 commit=2 entries=[]")
 	failsAtLast(t, "State Machine Safety: n1 applies 2:3, where there was 2:2",

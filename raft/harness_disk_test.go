@@ -64,22 +64,27 @@ func (d *disk) sync() write {
 }
 
 func (d *disk) crash() {
-	d.pending, d.file = nil, raft.Snapshot{}
+	d.pending = nil
+	d.file = raft.Snapshot{}
 	d.done = d.issued
 }
 
 // damage loses the log after an entry, while the server is down. If that is before the first entry
 // that the disk has, it loses the snapshot too.
 func (d *disk) damage(after raft.Index) {
-	had, on := persistence(d.durable).LogState, &d.durable
+	had := persistence(d.durable).LogState
+	on := &d.durable
 	if on.Lacks.IsBehind(had) {
 		on.Lacks = raft.Loss{LogState: had, Highest: had.Term}
 	}
 	switch {
 	case after < on.Base.Index:
-		on.Snapshot, on.Base, on.Entries = raft.Snapshot{}, raft.LogState{}, nil
+		on.Snapshot = raft.Snapshot{}
+		on.Base = raft.LogState{}
+		on.Entries = nil
 	case after < on.Snapshot.Index:
-		on.Base, on.Entries = on.Snapshot.LogState, nil
+		on.Base = on.Snapshot.LogState
+		on.Entries = nil
 	default:
 		on.Entries = on.Entries[:after-on.Base.Index]
 	}
@@ -95,7 +100,8 @@ func (w write) on(durable raft.Durable) raft.Durable {
 		kept := durable.Entries[:w.from-1-durable.Base.Index]
 		durable.Entries = append(slices.Clone(kept), w.entries...)
 	case w.discards:
-		durable.Base, durable.Entries = w.snapshot.LogState, nil
+		durable.Base = w.snapshot.LogState
+		durable.Entries = nil
 	case w.installs:
 		return cutThrough(durable, w.snapshot.Index)
 	case w.snapshot.Index != 0: // the log stays as it is

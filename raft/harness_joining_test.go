@@ -56,7 +56,8 @@ func changeAny(c *cluster, pick chance) error {
 			}
 			return raft.SetOf(id)
 		}
-		out, in := one(m.Voters), one(m.Learners)
+		out := one(m.Voters)
+		in := one(m.Learners)
 		all := raft.Servers(len(c.servers))
 		wanted := [...]raft.Membership{
 			{Voters: m.Voters, Learners: m.Learners | one(all&^m.Members())},
@@ -154,7 +155,8 @@ func (j *configurations) judge(s *testServer) error {
 	if err := j.commitment(s); err != nil {
 		return fmt.Errorf("Commitment: %w", err)
 	}
-	index, m := s.CommitIndex(), s.MembershipAt(s.CommitIndex())
+	index := s.CommitIndex()
+	m := s.MembershipAt(s.CommitIndex())
 	if m == (raft.Membership{}) {
 		return nil // the server has joined, but has no configuration yet
 	}

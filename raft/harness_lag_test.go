@@ -53,7 +53,8 @@ func lagAny(c *cluster, pick chance) error {
 		return errInapplicable
 	}
 	first := pick("server", len(up))
-	slow, rivals := up[first], [2]*testServer{up[(first+1)%len(up)], up[(first+2)%len(up)]}
+	slow := up[first]
+	rivals := [2]*testServer{up[(first+1)%len(up)], up[(first+2)%len(up)]}
 	reach := raft.SetOf(slow.ID())
 	exchange := func() error { return c.exchange(slow, reach) }
 	var leader *testServer

@@ -40,7 +40,8 @@ type timers struct {
 // note processes the output of a step. The argument expired is the timer that caused the step, or 0.
 func (t *timers) note(expired raft.Timer, out *raft.Output) {
 	t.running = t.running&^(1<<expired) | out.Arm
-	t.arm, t.draw = t.arm|out.Arm, t.draw|out.Draw
+	t.arm = t.arm | out.Arm
+	t.draw = t.draw | out.Draw
 }
 
 func newPacer(c *cluster, pick chance) *pacer {
@@ -114,5 +115,6 @@ func (p *pacer) startTimers(s *testServer) {
 			t.deadlines[timer] = p.tick + ticks
 		}
 	}
-	s.timers.arm, s.timers.draw = 0, 0
+	s.timers.arm = 0
+	s.timers.draw = 0
 }

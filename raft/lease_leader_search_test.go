@@ -18,8 +18,11 @@ func TestLeaseReadsInEveryState(t *testing.T) {
 	first.node.Init(1, raft.Membership{Voters: raft.Servers(4)}, options, new(raft.Output))
 	first.winElection()
 
-	states, seen, served := []*leaderState{first}, map[string]bool{}, 0
-	s, probe := new(leaderState), new(leaderState)
+	states := []*leaderState{first}
+	seen := map[string]bool{}
+	served := 0
+	s := new(leaderState)
+	probe := new(leaderState)
 	for range eventsMax {
 		var next []*leaderState
 		for _, from := range states {

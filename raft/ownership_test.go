@@ -40,7 +40,8 @@ func TestOwnership_ARewrittenLogDoesNotReachACopiedWrite(t *testing.T) {
 // The entries of a message have no spare capacity, so appending to them does not write into the
 // log.
 func TestOwnership_AMessageHasNoRoomBehindItsEntries(t *testing.T) {
-	part, whole := leaderInBatchesOf(t, 1), leaderInBatchesOf(t, 9)
+	part := leaderInBatchesOf(t, 1)
+	whole := leaderInBatchesOf(t, 9)
 	for _, s := range []*subject{part, whole} {
 		s.proposes("x")
 		s.proposes("y") // the log has grown, so it has spare capacity
@@ -100,7 +101,8 @@ func TestOwnership_InitUsesANodeAgain(t *testing.T) {
 // A copy and its original are independent in both directions, whatever memory the copy had.
 func TestOwnership_CopiesAreIndependent(t *testing.T) {
 	for _, memory := range []*subject{followerIn(t, 1), followerIn(t, 9, 5, 5, 5, 5, 5, 5)} {
-		original, twin := followerIn(t, 2, 1, 2, 2), memory
+		original := followerIn(t, 2, 1, 2, 2)
+		twin := memory
 		twin.CopyFrom(&original.Node)
 		same(t, "the copy", stateText(&twin.Node)+logTerms(&twin.Node),
 			stateText(&original.Node)+logTerms(&original.Node))
@@ -142,7 +144,8 @@ func TestOwnership_ANodeIsUsedAgain(t *testing.T) {
 		}
 		same(t, "a node that is used again", begin(&used.Node), begin(&fresh))
 	}
-	restarted, fresh := leaderIn(t, 2, 1), followerIn(t, 0)
+	restarted := leaderIn(t, 2, 1)
+	fresh := followerIn(t, 0)
 	restarted.Restart(raft.Durable{}, &restarted.out)
 	fresh.Restart(raft.Durable{}, &fresh.out)
 	same(t, "a node that restarts", fmt.Sprintf("%+v", restarted.Node), fmt.Sprintf("%+v", fresh.Node))

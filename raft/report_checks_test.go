@@ -82,7 +82,8 @@ func TestReport_OfASchedule(t *testing.T) {
 
 	// The saved schedule fails in the same way.
 	move := strings.Fields(strings.ReplaceAll(entry(t, lines, "keep"), "raft/", ""))
-	from, to := filepath.Join(dir, move[1]), filepath.Join(dir, move[2])
+	from := filepath.Join(dir, move[1])
+	to := filepath.Join(dir, move[2])
 	if err := errors.Join(os.Mkdir(to, 0o777), os.Rename(from, filepath.Join(to, "kept.txt"))); err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,8 @@ const setupAction = "cluster"
 func (c *cluster) record(action string, pick chance) chance {
 	c.schedule = append(c.schedule, scheduleStep{action: action})
 	return func(label string, n int) int {
-		step, value := &c.schedule[len(c.schedule)-1], pick(label, n)
+		step := &c.schedule[len(c.schedule)-1]
+		value := pick(label, n)
 		step.choices = append(step.choices, choice{label, value})
 		return value
 	}
@@ -166,7 +167,8 @@ func (k *shrinker) try(s schedule) bool {
 	if k.best != nil && slices.Compare(c.schedule.size(events), k.best.size(k.events)) >= 0 {
 		return false
 	}
-	k.best, k.events = c.schedule, events
+	k.best = c.schedule
+	k.events = events
 	return true
 }
 

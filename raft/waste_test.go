@@ -51,7 +51,9 @@ func checkCatchUp(seed uint64, random *rand.Rand) error {
 // back, no refusal of an earlier request may make it give up another window.
 func (c *cluster) resendsOnce(id raft.ServerID, random *rand.Rand) (err error) {
 	const messagesMax = 20_000
-	leader, follower, replaced := c.server(1), c.server(id), uint64(0)
+	leader := c.server(1)
+	follower := c.server(id)
+	replaced := uint64(0)
 	for err == nil && follower.LastIndex() < leader.LastIndex() {
 		switch i := random.IntN(len(c.inFlight) + 1); {
 		case c.sent > messagesMax:
@@ -64,7 +66,9 @@ func (c *cluster) resendsOnce(id raft.ServerID, random *rand.Rand) (err error) {
 		case random.IntN(5) == 0:
 			err = c.duplicate(i)
 		default:
-			m, last, hadWindow := c.inFlight[i], leader.numbers[id].number, leader.Progress(id).Replicating
+			m := c.inFlight[i]
+			last := leader.numbers[id].number
+			hadWindow := leader.Progress(id).Replicating
 			err = c.deliver(i)
 			if !hadWindow || leader.Progress(id).Replicating {
 				continue

@@ -88,7 +88,9 @@ func (in installation) run(t *testing.T, code int, arguments string) (stdout, st
 	t.Helper()
 	var diagnostics strings.Builder
 	cmd := exec.Command(in.binary, strings.Fields(arguments)...)
-	cmd.Dir, cmd.Env, cmd.Stderr = in.dir, in.env, &diagnostics
+	cmd.Dir = in.dir
+	cmd.Env = in.env
+	cmd.Stderr = &diagnostics
 	out, err := cmd.Output()
 	if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != code {
 		t.Fatalf("sim %s: %v, want exit code %d\n%s%s", arguments, err, code, out, &diagnostics)
@@ -156,7 +158,8 @@ func TestInstalledBinary(t *testing.T) {
 func minimalModuleCache(t *testing.T) string {
 	usual, _ := exec.Command("go", "env", "GOMODCACHE").Output()
 	downloads := path.Join("/", filepath.ToSlash(strings.TrimSpace(string(usual))), "cache", "download")
-	proxy, dir := url.URL{Scheme: "file", Path: downloads}, t.TempDir()
+	proxy := url.URL{Scheme: "file", Path: downloads}
+	dir := t.TempDir()
 	list := exec.Command("go", "list", "-modcacherw", "-deps", ".")
 	list.Env = append(os.Environ(), "GOMODCACHE="+dir, "GOPROXY="+proxy.String())
 	if out, err := list.CombinedOutput(); err != nil {
@@ -218,7 +221,8 @@ func testStudentsCase(t *testing.T, in installation) {
 			t.Fatalf("nothing matches %s in\n%s", step.command, output)
 		}
 		cmd := exec.Command("sh", "-c", command[1])
-		cmd.Dir, cmd.Env = in.dir, in.env
+		cmd.Dir = in.dir
+		cmd.Env = in.env
 		text, _ := cmd.CombinedOutput()
 		if output = string(text); !strings.Contains(output, step.prints) {
 			t.Fatalf("%s prints\n%s", command[1], output)

@@ -13,7 +13,8 @@ import (
 // The command must build that tree, not call the running binary.
 func TestNameOfThePresentVersion(t *testing.T) {
 	t.Chdir("../..")
-	sh, f := shell{program: "sim"}, &against.Finder{Module: "raftkv", Package: "raftkv/sim"}
+	sh := shell{program: "sim"}
+	f := &against.Finder{Module: "raftkv", Package: "raftkv/sim"}
 	for want, now := range map[string]*against.Version{
 		"sim":                      {Name: "this program"},
 		"go run ./sim":             {Name: against.WorkingTree},

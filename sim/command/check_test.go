@@ -13,7 +13,8 @@ func TestExitCodesOfCheck(t *testing.T) {
 		return fmt.Sprintf(`{%s,"invoked_ns":%d,"returned_ns":%d}`, fields, at, at+1)
 	}
 	const header = `{"format":"raftkv-history","version":1,"operations":1,"omitted":1}`
-	write, read := request(`"action":"write","value":1`, 1), request(`"action":"get","read":1`, 3)
+	write := request(`"action":"write","value":1`, 1)
+	read := request(`"action":"get","read":1`, 3)
 	for history, want := range map[string]int{
 		write + read: exitPass, read: exitViolation, "": exitInvalid, header + read: exitUndecided,
 	} {

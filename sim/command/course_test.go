@@ -77,7 +77,8 @@ func TestCourseRunsNoProgramAmongLabs(t *testing.T) {
 	if err := os.WriteFile("main.go", []byte("package main\nfunc main() {}"), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	sh, stop := &shell{stdout: io.Discard, stderr: io.Discard, program: "sim"}, newStopContext(0)
+	sh := &shell{stdout: io.Discard, stderr: io.Discard, program: "sim"}
+	stop := newStopContext(0)
 	defer stop.release()
 	for _, operands := range [][]string{{".", solution}, {"log", ".", solution}} {
 		var o courseOptions

@@ -17,7 +17,8 @@ const coveredDependency = "github.com/rickar/props"
 // and a file that needs a port. In crash.toml, only a process that is killed calls firstStart.
 func coveredProject(t *testing.T) string {
 	const testdata = "../internal/wholeserver/goserver/testdata/"
-	dir, description := t.TempDir(), contents(t, testdata+"server.toml")
+	dir := t.TempDir()
+	description := contents(t, testdata+"server.toml")
 	if err := os.CopyFS(dir, os.DirFS(testdata)); err != nil {
 		t.Fatal(err)
 	}

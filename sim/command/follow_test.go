@@ -36,7 +36,8 @@ func follow(sh shell, args string) *followResult {
 	var f followResult
 	var stderr bytes.Buffer
 	f.waits = append(f.waits, 0)
-	sh.stdout, sh.stderr = &f, &stderr
+	sh.stdout = &f
+	sh.stderr = &stderr
 	if sh.sleeper == nil {
 		sh.sleeper = func(d time.Duration, _ <-chan struct{}) { f.waits = append(f.waits, d) }
 	}
@@ -53,7 +54,8 @@ func TestFollowedStoryIsTheStory(t *testing.T) {
 		"-scenario flaky-network -seed 5 -verify", "replay canary -seed 1 -full", "replay lease-drift -seed 1",
 		"replay default -seed 1 -event 90",
 	} {
-		plain, slowly := follow(shell{}, run), follow(shell{}, run+" -follow")
+		plain := follow(shell{}, run)
+		slowly := follow(shell{}, run+" -follow")
 		if slowly.text != plain.text || slowly.code != plain.code {
 			t.Errorf("sim %s is told otherwise with -follow", run)
 		}

@@ -38,8 +38,10 @@ const shortLimit = 300 * time.Millisecond
 // location of each statement, by function.
 func buildWithBugs(t *testing.T) (binary string, locations map[string]string) {
 	deeptest.OnlyFull(t, "it builds sim with bugs")
-	root, dir := repository(t), t.TempDir()
-	overlay, locations := map[string]string{}, map[string]string{}
+	root := repository(t)
+	dir := t.TempDir()
+	overlay := map[string]string{}
+	locations = map[string]string{}
 	replace := func(file, text string) {
 		writeBelow(t, dir, file, text)
 		overlay[filepath.Join(root, file)] = filepath.Join(dir, file)
@@ -179,7 +181,8 @@ func TestBugsInCoreAreLocated(t *testing.T) {
 	hung, _ := exec.CommandContext(t.Context(), binary, "install.toml@71", "-jsonl-trace", "-").Output()
 	var correct strings.Builder
 	sim(&shell{stdout: &correct, stderr: io.Discard}, []string{"install.toml@71", "-jsonl-trace", "-"})
-	records, want := strings.Split(string(hung), "\n"), strings.Split(correct.String(), "\n")
+	records := strings.Split(string(hung), "\n")
+	want := strings.Split(correct.String(), "\n")
 	n := len(records) - 2 // the index of the footer
 	if n < 2 || !slices.Equal(records[1:n], want[1:n]) || !strings.Contains(want[n], `snapshot`) {
 		t.Errorf("the trace ends with\n%s\nand the correct one continues with\n%s", records[max(0, n-1)], want[n])

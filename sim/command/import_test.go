@@ -122,7 +122,8 @@ func TestImport(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			g, w := &got.Cluster, &want.Cluster
+			g := &got.Cluster
+			w := &want.Cluster
 			if g.Servers != w.Servers || !reflect.DeepEqual(g.Server, w.Server) {
 				t.Errorf("%d servers with %+v\nwant %d with %+v", g.Servers, g.Server, w.Servers, w.Server)
 			}

@@ -58,7 +58,8 @@ func (s site) run(variables []string, words ...string) (stdout string, code int)
 	command := exec.Command(words[0], words[1:]...)
 	command.Dir = s.dir
 	command.Env = append(command.Environ(), variables...)
-	command.Stdout, command.Stderr = &out, &diagnostics
+	command.Stdout = &out
+	command.Stderr = &diagnostics
 	if err := command.Run(); command.ProcessState == nil {
 		s.Fatal(err)
 	}
@@ -264,7 +265,8 @@ func TestCommentOnAPullRequest(t *testing.T) {
 	if err := json.Unmarshal(jsonOf(t, fenced(section)[0]), &workflow); err != nil {
 		t.Fatal(err)
 	}
-	s, steps := newSite(t), workflow.Jobs.Costs.Steps
+	s := newSite(t)
+	steps := workflow.Jobs.Costs.Steps
 	module := contents(t, "../guest/wasm/c/raft.wasm")
 	if err := os.WriteFile(filepath.Join(s.dir, "base.wasm"), []byte(module), 0o644); err != nil {
 		t.Fatal(err)

@@ -32,10 +32,14 @@ func checkEditedSessions(t *testing.T, top, name, page string) string {
 	if !strings.Contains(page, "```diff\n") {
 		return page
 	}
-	clone, isEdited, runs := copyModule(t, top), false, deeptest.Deep || golden.Update()
+	clone := copyModule(t, top)
+	isEdited := false
+	runs := deeptest.Deep || golden.Update()
 	return fencedStep.ReplaceAllStringFunc(page, func(step string) string {
 		parts := fencedStep.FindStringSubmatch(step)
-		before, language, block := parts[1], parts[2], parts[3]
+		before := parts[1]
+		language := parts[2]
+		block := parts[3]
 		switch saved := savedFile.FindStringSubmatch(before); {
 		case language == "diff":
 			file := fileOfDiff(t, name, before)
@@ -70,7 +74,8 @@ func checkSessionIn(t *testing.T, dir, block string) string {
 	t.Helper()
 	command, want, _ := strings.Cut(strings.TrimPrefix(block, "$ "), "\n")
 	out, _ := runIn(t, dir, command)
-	printed, excerpt := strings.Split(out, "\n"), strings.Split(want, "\n")
+	printed := strings.Split(out, "\n")
+	excerpt := strings.Split(want, "\n")
 	const screen = 45
 	if lines := strings.Count(out, "\n"); strings.HasPrefix(command, "go test ./mine") && lines > screen {
 		t.Errorf("%s prints %d lines, want at most %d:\n%s", command, lines, screen, out)

@@ -56,7 +56,8 @@ func renewExcerpt(lines, old []string) ([]string, error) {
 	for old = old[:len(old)-1]; len(old) > 0; {
 		n := slices.Index(old, excerptGap)
 		if n == 0 {
-			renewed, old = append(renewed, excerptGap), old[1:]
+			renewed = append(renewed, excerptGap)
+			old = old[1:]
 			continue
 		}
 		if n < 0 {
@@ -69,7 +70,8 @@ func renewExcerpt(lines, old []string) ([]string, error) {
 		for _, p := range rest[from:to] {
 			renewed = append(renewed, p.lines...)
 		}
-		rest, old = rest[to:], old[n:]
+		rest = rest[to:]
+		old = old[n:]
 	}
 	return append(renewed, ""), nil
 }
@@ -108,7 +110,8 @@ func wrapsOnto(lines []string, next string) bool {
 	const hangingIndent = 8
 	indent := func(s string) int { return len(s) - len(strings.TrimLeft(s, " ")) }
 	hasColumns := func(s string) bool { return strings.Contains(strings.TrimSpace(s), "  ") }
-	last, words := lines[len(lines)-1], strings.Fields(next)
+	last := lines[len(lines)-1]
+	words := strings.Fields(next)
 	switch {
 	case last == "" || len(words) == 0 || hasColumns(next):
 		return false
@@ -151,7 +154,8 @@ func locatePassages(all, part []passage, atStart, atEnd bool) (from, to int, err
 // similar both overall and at two anchors. The anchors are the first and last passages in old that
 // contain values. Passages outside the anchors, such as headings, are matched by position.
 func comparePassages(old, now []passage) (score float64, ok bool) {
-	first, last := 0, len(old)-1
+	first := 0
+	last := len(old) - 1
 	for first < last && len(old[first].values) == 0 {
 		first++
 	}
@@ -165,7 +169,8 @@ func comparePassages(old, now []passage) (score float64, ok bool) {
 	for _, pair := range [][2]passage{
 		{old[first], now[first]}, {old[last], now[last+added]}, {joinPassages(old), joinPassages(now)},
 	} {
-		values, words := tokenOverlap(pair[0].values, pair[1].values), tokenOverlap(pair[0].words, pair[1].words)
+		values := tokenOverlap(pair[0].values, pair[1].values)
+		words := tokenOverlap(pair[0].words, pair[1].words)
 		if values < 0.5 && words < 0.75 {
 			return 0, false
 		}
@@ -183,7 +188,8 @@ func joinPassages(passages []passage) (joined passage) {
 
 // tokenOverlap returns the Dice coefficient of two multisets: 1 if they are equal, 0 if they share nothing.
 func tokenOverlap(a, b []string) float64 {
-	counts, shared := map[string]int{}, 0
+	counts := map[string]int{}
+	shared := 0
 	for _, token := range a {
 		counts[token]++
 	}

@@ -29,7 +29,8 @@ func checkGoTestSession(t *testing.T, top, block string) string {
 		return block
 	}
 	match := goTestSession.FindStringSubmatch(block)
-	command, want := match[0], strings.TrimPrefix(block, match[0])
+	command := match[0]
+	want := strings.TrimPrefix(block, match[0])
 	cmd := exec.CommandContext(t.Context(), "go", strings.Fields(match[2])...)
 	cmd.Dir = top
 	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_") })

@@ -65,7 +65,8 @@ func scenarioSections(page string) string {
 	for paragraph := range strings.SplitSeq(page, "\n\n") {
 		if found := scenarioHeading.FindStringSubmatch(paragraph); found != nil {
 			sections.WriteString(referenceSection(heading, text))
-			heading, text = found[2], ""
+			heading = found[2]
+			text = ""
 			if found[1] != "" {
 				heading = "`" + found[1] + "`"
 			}

@@ -33,7 +33,9 @@ func TestRehearse_CommandsGiveTheirCells(t *testing.T) {
 			t.Fatalf("%s: too few commands, or no violation:\n%s", plan, report)
 		}
 		for _, c := range cells {
-			figure, what, args := c[1], c[2], word.FindAllString(c[3], -1)
+			figure := c[1]
+			what := c[2]
+			args := word.FindAllString(c[3], -1)
 			for i := range args {
 				args[i] = strings.Trim(args[i], "'")
 			}

@@ -28,7 +28,8 @@ func TestVerdictOfLongRunPrecedesSaving(t *testing.T) {
 			result.Hash++
 		}
 		var output bytes.Buffer
-		sh, out := &shell{stdout: &output, stderr: &output}, bufio.NewWriter(&output)
+		sh := &shell{stdout: &output, stderr: &output}
+		out := bufio.NewWriter(&output)
 		if err := new(runOptions).saveAndPrint(sh, s.Scenario, &result, 0, out); err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +60,8 @@ func TestVerdictPrecedesASlowSave(t *testing.T) {
 		t.Fatalf("the run has %d records, want 20000 to %d", result.Records, results.TraceRecords)
 	}
 	var output bytes.Buffer
-	sh, out := &shell{stdout: &output, stderr: &output}, bufio.NewWriter(&output)
+	sh := &shell{stdout: &output, stderr: &output}
+	out := bufio.NewWriter(&output)
 	if err := new(runOptions).saveAndPrint(sh, s.Scenario, &result, 0, out); err != nil {
 		t.Fatal(err)
 	}

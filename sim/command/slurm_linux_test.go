@@ -51,7 +51,8 @@ func startSlurm(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	dir, key := t.TempDir(), make([]byte, 1024)
+	dir := t.TempDir()
+	key := make([]byte, 1024)
 	rand.Read(key)
 	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // munged requires a reachable socket
 		t.Fatal(err)
@@ -90,7 +91,8 @@ func startDaemon(t *testing.T, words ...string) {
 	t.Helper()
 	var output bytes.Buffer
 	daemon := exec.Command(words[0], words[1:]...)
-	daemon.Stdout, daemon.Stderr = &output, &output
+	daemon.Stdout = &output
+	daemon.Stderr = &output
 	daemon.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	if err := daemon.Start(); err != nil {
 		t.Fatal(err)

@@ -410,7 +410,8 @@ func TestKilledAndResumed(t *testing.T) {
 func expectResumed(t *testing.T, command string, runs int) {
 	t.Helper()
 	dir := t.TempDir()
-	whole, cut := filepath.Join(dir, "whole"), filepath.Join(dir, "cut")
+	whole := filepath.Join(dir, "whole")
+	cut := filepath.Join(dir, "cut")
 	keepingIn := func(file string) []string { return strings.Fields("sim " + command + " -j 2 -resume " + file) }
 	code, want, _ := runAndSignal(t, keepingIn(whole), whole, 1_000_000, nil)
 	if code != exitPass || linesOf(whole) != 1+runs { // the first line is the header

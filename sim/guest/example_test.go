@@ -20,7 +20,8 @@ type solo struct {
 }
 
 func startSolo(s *guest.Start, out *raft.Output) guest.Guest {
-	out.Arm, out.Draw = 1<<raft.ElectionTimer, 1<<raft.ElectionTimer
+	out.Arm = 1 << raft.ElectionTimer
+	out.Draw = 1 << raft.ElectionTimer
 	return &solo{
 		id: s.ID, role: raft.Follower, hard: s.Disk.HardState, log: append([]raft.Entry{{}}, s.Disk.Entries...),
 	}
@@ -29,16 +30,20 @@ func startSolo(s *guest.Start, out *raft.Output) guest.Guest {
 func (a *solo) Step(in *raft.Input, out *raft.Output) {
 	switch {
 	case in.Type == raft.Timeout && in.Timer == raft.ElectionTimer:
-		a.role, a.hard = raft.Candidate, raft.HardState{CurrentTerm: a.hard.CurrentTerm + 1, VotedFor: a.id}
-		out.SaveHardState, out.HardState = true, a.hard
+		a.role = raft.Candidate
+		a.hard = raft.HardState{CurrentTerm: a.hard.CurrentTerm + 1, VotedFor: a.id}
+		out.SaveHardState = true
+		out.HardState = a.hard
 	case in.Type == raft.Propose && a.role == raft.Leader:
 		a.log = append(a.log, raft.Entry{Term: a.hard.CurrentTerm, Kind: raft.Command, Command: in.Command})
 		out.Proposed = a.at(len(a.log) - 1)
-		out.SaveFrom, out.Entries = out.Proposed.Index, a.log[out.Proposed.Index:]
+		out.SaveFrom = out.Proposed.Index
+		out.Entries = a.log[out.Proposed.Index:]
 	case in.Type == raft.Propose:
 		out.Refusal = raft.NotLeader
 	case in.Type == raft.Persisted:
-		a.role, a.commit = raft.Leader, in.Persistence.Index
+		a.role = raft.Leader
+		a.commit = in.Persistence.Index
 		out.ApplyThrough = a.commit
 	}
 }

@@ -91,7 +91,8 @@ func TestRules(t *testing.T) {
 			Proposed: raft.LogState{Index: 8, Term: 3},
 		}
 		view := guest.View{Role: raft.Leader, HardState: raft.HardState{CurrentTerm: 3}, Membership: five}
-		view.First, view.Snapshot.Index = 5, 4
+		view.First = 5
+		view.Snapshot.Index = 4
 		if why := rules.Broken(&in, &out, &view); why != "" {
 			t.Fatalf("a step without a slip: %s", why)
 		}
@@ -109,22 +110,27 @@ func TestRulesForMessagesOfPrograms(t *testing.T) {
 		mistake        func(*raft.Output)
 	}{
 		{"last entry without a term", "PreVote 7", func(out *raft.Output) {
-			out.Messages[0].Type, out.Messages[0].LastLogIndex = raft.PreVote, 7
+			out.Messages[0].Type = raft.PreVote
+			out.Messages[0].LastLogIndex = 7
 		}},
 		{"previous entry without a term", "AppendEntries 6", func(out *raft.Output) {
-			out.Messages[1].PrevLogIndex, out.Messages[1].Entries = 6, out.Entries
+			out.Messages[1].PrevLogIndex = 6
+			out.Messages[1].Entries = out.Entries
 		}},
 		{"snapshot without a term", "InstallSnapshot 6", func(out *raft.Output) {
-			out.Messages[1].Type, out.Messages[1].LastIncluded.Index = raft.InstallSnapshot, 6
+			out.Messages[1].Type = raft.InstallSnapshot
+			out.Messages[1].LastIncluded.Index = 6
 		}},
 		{"snapshot without a last entry", "InstallSnapshot", func(out *raft.Output) {
 			out.Messages[1].Type = raft.InstallSnapshot
 		}},
 		{"response without a last entry", "InstallSnapshotResponse", func(out *raft.Output) {
-			out.Messages[1].Type, out.Messages[1].Done = raft.InstallSnapshotResponse, true
+			out.Messages[1].Type = raft.InstallSnapshotResponse
+			out.Messages[1].Done = true
 		}},
 		{"installed but not done", "InstallSnapshotResponse", func(out *raft.Output) {
-			out.InstallSnapshot, out.Messages[1].Type = true, raft.InstallSnapshotResponse
+			out.InstallSnapshot = true
+			out.Messages[1].Type = raft.InstallSnapshotResponse
 		}},
 	} {
 		out := raft.Output{
@@ -134,7 +140,8 @@ func TestRulesForMessagesOfPrograms(t *testing.T) {
 			SaveFrom: 7, Entries: []raft.Entry{{Term: 3, Kind: raft.NoOp}},
 		}
 		test.mistake(&out)
-		in, view := raft.Input{Type: raft.Timeout}, guest.View{Role: raft.Leader, First: 1}
+		in := raft.Input{Type: raft.Timeout}
+		view := guest.View{Role: raft.Leader, First: 1}
 		if why := (&guest.Rules{ID: 1, Servers: 5}).Broken(&in, &out, &view); why != "" {
 			t.Errorf("a guest in Go: %s", why)
 		}

@@ -52,7 +52,8 @@ func TestDifferentPanicsAreDifferentFailures(t *testing.T) {
 	} {
 		panickerBug = bug
 		for seed := uint64(1); seed <= 3; seed++ {
-			r, isSame := l.Run(s, seed, nil), function == "indexesInElection"
+			r := l.Run(s, seed, nil)
+			isSame := function == "indexesInElection"
 			if id := r.Identity(); !strings.HasSuffix(id, "lab_test."+function) || (id == first.Identity()) != isSame {
 				t.Errorf("%s, seed %d: got the identity %q, "+
 					"want that function, and the saved %q only for indexesInElection",
@@ -93,7 +94,8 @@ func runPanicker(t *testing.T, bug func()) lab.Result {
 
 // Both runs have the same trace, which omits the function.
 func TestPanicsInOneHelperAreDifferentFailures(t *testing.T) {
-	election, commit := runPanicker(t, failsInElection), runPanicker(t, failsInCommit)
+	election := runPanicker(t, failsInElection)
+	commit := runPanicker(t, failsInCommit)
 	for _, version := range []int{20, scenario.SimulationVersion, scenario.SimulationVersion + 1} {
 		saved := scenario.Saved{
 			Version: version, Failure: "no_panic", Hash: election.Hash.String(), Identity: election.Identity(),

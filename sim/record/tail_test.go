@@ -23,7 +23,9 @@ func randomRun(random *rand.Rand, count int) (records []record.Record, history [
 			r = record.Record{Kind: record.Sent, Number: i}
 		case !pending:
 			r.Kind, r.Operation, r.Action = record.Invoked, uint32(i), record.Action(1+random.IntN(4))
-			r.Key, r.Value, r.Index = "k", "v", 7
+			r.Key = "k"
+			r.Value = "v"
+			r.Index = 7
 			if r.Action == record.OpenSession {
 				break
 			}
@@ -33,11 +35,17 @@ func randomRun(random *rand.Rand, count int) (records []record.Record, history [
 		default:
 			delete(open, client)
 			o := &history[index]
-			r.Kind, r.Operation, r.Value = record.Returned, o.Number, "read"
+			r.Kind = record.Returned
+			r.Operation = o.Number
+			r.Value = "read"
 			r.Outcome = record.Outcome(1 + random.IntN(int(record.Superseded)))
-			r.Index, r.EntryTerm = 8, 9
-			o.Event, o.Returned, o.ReturnedAt = r.Event, i+1, r.At
-			o.Outcome, o.Read = r.Outcome, "read"
+			r.Index = 8
+			r.EntryTerm = 9
+			o.Event = r.Event
+			o.Returned = i + 1
+			o.ReturnedAt = r.At
+			o.Outcome = r.Outcome
+			o.Read = "read"
 			if o.Outcome != record.Unknown {
 				o.Position = raft.LogState{Index: 8, Term: 9}
 			}

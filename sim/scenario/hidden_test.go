@@ -39,7 +39,8 @@ func TestAnAssignmentHidesNoMistake(t *testing.T) {
 		{"[network]\nlatency = {dist = 'empirical', file = 'none.csv'}", "network.latency=1ms",
 			"2:39", "latency.file none.csv"},
 	} {
-		input, at := test.data+"\n-set "+test.set, "f.toml:"+test.at
+		input := test.data + "\n-set " + test.set
+		at := "f.toml:" + test.at
 		_, err := read(t, test.data, test.set, "num_clients=1")
 		checkMistake(t, input, err, at, test.mentions)
 

@@ -14,7 +14,8 @@ import (
 func readCondition(t *testing.T, value string, clients uint32) (coverage.Condition, []Mistake) {
 	t.Helper()
 	s := Scenario{}
-	s.Cluster.Servers, s.Cluster.Clients = 3, clients
+	s.Cluster.Servers = 3
+	s.Cluster.Clients = clients
 	r := toml.Reader{Into: &parseState{scenario: &s}}
 	root := r.Open("f", []byte("when = "+value))
 	if err := r.Err(); err != nil {

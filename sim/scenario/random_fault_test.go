@@ -35,7 +35,8 @@ func (w *fileBuilder) fault(number int) {
 		w.line("for = %q", f.For)
 	} else if f.Do.Lasts() && w.include("for, drawn") {
 		if f.ForWithin = w.dist("for"); f.ForWithin.Kind == random.Constant {
-			f.For, f.ForWithin = vtime.Duration(f.ForWithin.Min), random.Distribution{}
+			f.For = vtime.Duration(f.ForWithin.Min)
+			f.ForWithin = random.Distribution{}
 		}
 	}
 	switch {
@@ -104,7 +105,8 @@ func (w *fileBuilder) groups(f *fault.Fault) {
 		names[i] = append(names[i], id.String())
 	}
 	if sets[1] == 0 {
-		sets, names = sets[:1], names[:1]
+		sets = sets[:1]
+		names = names[:1]
 	}
 	f.Groups = sets
 	var lists []string

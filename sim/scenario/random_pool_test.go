@@ -51,7 +51,8 @@ func (w *fileBuilder) pools() {
 		if !p.Preload {
 			w.poolLoad(&p)
 		}
-		plan.Pools, c.Clients = append(plan.Pools, p), c.Clients+p.Clients
+		plan.Pools = append(plan.Pools, p)
+		c.Clients += p.Clients
 	}
 }
 

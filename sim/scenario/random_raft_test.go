@@ -31,7 +31,8 @@ func (w *fileBuilder) raft() {
 		w.line("candidate_timeout = \"%v..%v\"", min, max)
 	}
 	if w.include("waits") {
-		id, span := w.server("waits"), vtime.Duration(rapid.Int64Range(s.ElectionTimeout.Bounds()).Draw(w.t, "wait"))
+		id := w.server("waits")
+		span := vtime.Duration(rapid.Int64Range(s.ElectionTimeout.Bounds()).Draw(w.t, "wait"))
 		w.want.Cluster.Waits = []world.Waits{{Server: id, Spans: []vtime.Duration{span, span}}}
 		w.line("waits = {%v = [%q, %q]}", id, span, span)
 	}

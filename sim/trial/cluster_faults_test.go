@@ -145,13 +145,15 @@ func TestRandomFaults_SpreadsStartsAndLengths(t *testing.T) {
 		runCase(t, c, seed, func(t *rapid.T, c *trial.Cluster) { c.RandomFaults(t, d, "isolate") })
 	}
 	var starts, lengths [10]int // by tenths of d
-	faults, hasFault := faultsOf(c), map[time.Duration]bool{}
+	faults := faultsOf(c)
+	hasFault := map[time.Duration]bool{}
 	for _, f := range faults {
 		starts[min(9, 10*(f.at%time.Second)/d)]++
 		lengths[10*(f.lasts-1)/d]++
 		hasFault[f.at/time.Second] = true
 	}
-	total, calm := len(faults), cases-len(hasFault)
+	total := len(faults)
+	calm := cases - len(hasFault)
 	t.Logf("%d faults; %d cases have none; by tenths of d, starts %v and lengths %v", total, calm, starts, lengths)
 	for tenth, n := range starts {
 		if n < total/15 || n > total/7 {

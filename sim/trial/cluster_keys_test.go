@@ -20,7 +20,8 @@ func TestClusterKeysHoldAnyBytes(t *testing.T) {
 		"", `"`, `""`, `\`, "\n", "\x00", "\xff", "\ufffd", "ÿ", `a", value = "b`, string(everyByte),
 		strings.Repeat("k", 1023), strings.Repeat("k", 1024), strings.Repeat("\xff", 1024),
 	}
-	c, want := threeServers(t), map[string]string{}
+	c := threeServers(t)
+	want := map[string]string{}
 	for i, key := range keys {
 		want[key] = strconv.Itoa(i) + "+"
 		got := []record.Outcome{

@@ -46,7 +46,8 @@ func init() {
 			rand.Reader = randomReader(s.Random)
 			defer func() { rand.Reader = constantReader{} }()
 			a := newAdapter(storageMode{async: true, holdsRequests: true}, s, out)
-			out.Arm, out.Draw = 1<<raft.HeartbeatTimer, 0
+			out.Arm = 1 << raft.HeartbeatTimer
+			out.Draw = 0
 			return ticker{a, s.Random}
 		},
 	})
@@ -66,7 +67,8 @@ func (w ticker) Step(in *raft.Input, out *raft.Output) {
 		in = &raft.Input{Type: raft.Timeout, Timer: raft.HeartbeatTimer}
 	}
 	w.adapter.Step(in, out)
-	out.Arm, out.Draw = 0, 0
+	out.Arm = 0
+	out.Draw = 0
 	if ticks {
 		out.Arm = 1 << raft.HeartbeatTimer
 	}

@@ -44,9 +44,13 @@ func startReplicas(config etcd.Config, voters ...uint64) *replicas {
 
 func (r *replicas) start(id uint64, disk *etcd.MemoryStorage) {
 	config := r.config
-	config.ID, config.Storage, config.AsyncStorageWrites = id, disk, true
-	config.ElectionTick, config.HeartbeatTick = 10, 1
-	config.MaxSizePerMsg, config.MaxInflightMsgs = 1<<20, 16
+	config.ID = id
+	config.Storage = disk
+	config.AsyncStorageWrites = true
+	config.ElectionTick = 10
+	config.HeartbeatTick = 1
+	config.MaxSizePerMsg = 1 << 20
+	config.MaxInflightMsgs = 16
 	node, err := etcd.NewRawNode(&config)
 	must(err)
 	r.nodes[id] = &replica{RawNode: node, disk: disk}
@@ -135,7 +139,8 @@ func TestATermIsLedTwice(t *testing.T) {
 		r.settle()
 		// Replica 1 crashes with an empty disk, restarts, and starts an election.
 		r.start(1, r.nodes[1].disk)
-		r.slow, r.drop = 0, nil
+		r.slow = 0
+		r.drop = nil
 		must(r.nodes[1].Campaign())
 		r.settle()
 		must(r.nodes[1].Propose([]byte("new")))

@@ -92,7 +92,8 @@ func TestDrawnStallsAreWrittenDown(t *testing.T) {
 	}
 	var l lab.Lab
 	for seed := range uint64(30) {
-		first, drawn := l.Run(s, seed, nil), l.Drawn(s, seed)
+		first := l.Run(s, seed, nil)
+		drawn := l.Drawn(s, seed)
 		if again := l.Run(drawn, seed, nil); again.Hash != first.Hash {
 			t.Errorf("seed %d: trace %v, but %v with explicit stalls", seed, first.Hash, again.Hash)
 		}

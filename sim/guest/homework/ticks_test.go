@@ -53,7 +53,8 @@ func (s *tickNode) Step(in *raft.Input, out *raft.Output) {
 	if out.Arm.Has(raft.ElectionTimer) {
 		s.resetTimeout()
 	}
-	out.Arm, out.Draw = 0, 0
+	out.Arm = 0
+	out.Draw = 0
 	if isTick {
 		out.Arm = 1 << raft.HeartbeatTimer
 	}

@@ -45,7 +45,8 @@ func (c *cluster) start(h *host) {
 }
 
 func (c *cluster) crash(h *host) {
-	h.pending, h.held = nil, nil
+	h.pending = nil
+	h.held = nil
 	c.start(h)
 }
 
@@ -86,7 +87,8 @@ func (c *cluster) sync(h *host) {
 		write(&h.durable, &h.pending[i])
 	}
 	held := h.held
-	h.pending, h.held = nil, nil
+	h.pending = nil
+	h.held = nil
 	for _, m := range held {
 		c.send(m)
 	}
@@ -111,7 +113,8 @@ func write(d *raft.Durable, out *raft.Output) {
 		d.Snapshot, through = out.Snapshot, out.Snapshot.Index
 	}
 	if out.DiscardLog {
-		d.Base, d.Entries = d.Snapshot.LogState, nil
+		d.Base = d.Snapshot.LogState
+		d.Entries = nil
 	} else if through != 0 {
 		cut := through - d.Base.Index
 		d.Base = raft.LogState{Index: through, Term: d.Entries[cut-1].Term}

@@ -165,7 +165,8 @@ func TestWhoHasLeftStillHelps(t *testing.T) {
 	c.elect(1)
 	c.settle()
 	alone := raft.Membership{Voters: raft.SetOf(1)}
-	n1, n2 := c.hosts[1], c.hosts[2]
+	n1 := c.hosts[1]
+	n2 := c.hosts[2]
 	c.step(n1, raft.Input{Type: raft.ChangeMembership, Membership: alone})
 	for n2.members != alone {
 		c.sync(n2)

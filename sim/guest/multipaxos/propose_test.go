@@ -152,7 +152,8 @@ func TestLeader_CountsResponsesThatOvertakeOthers(t *testing.T) {
 
 func TestLastCounted_FindsTheLeadersLastOwnAcceptance(t *testing.T) {
 	var s node
-	s.id, s.began = 1, 10
+	s.id = 1
+	s.began = 10
 	s.acceptances = []raft.ServerSet{raft.SetOf(1), raft.SetOf(1, 2), raft.SetOf(2), 0}
 	for through, want := range map[Slot]Slot{7: 10, 10: 10, 11: 11, 12: 12, 14: 12} {
 		if got := s.lastCounted(through); got != want {

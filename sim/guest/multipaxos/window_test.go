@@ -17,7 +17,8 @@ func TestWindow_FollowsTheLink(t *testing.T) {
 		var w window
 		var sent, carried Slot
 		var responded uint64
-		sentBefore, carriedBy := make([]Slot, ticks+1), make([]Slot, ticks+1)
+		sentBefore := make([]Slot, ticks+1)
+		carriedBy := make([]Slot, ticks+1)
 		for now := 1; now <= ticks; now++ {
 			then := max(0, now-link.roundTrip)
 			for int(responded) < then && sentBefore[responded+1] <= carriedBy[then] {

@@ -40,7 +40,8 @@ func TestCache(t *testing.T) {
 
 // TestRewriteCached checks that a damaged copy of the rewritten module is not used.
 func TestRewriteCached(t *testing.T) {
-	dir, code := t.TempDir(), example(t)
+	dir := t.TempDir()
+	code := example(t)
 	want, err := rewriteCached(dir, code)
 	if err != nil {
 		t.Fatal(err)

@@ -23,7 +23,8 @@ func TestManualCommands(t *testing.T) {
 		t.Fatalf("the manual has %d commands, want 3", len(commands))
 	}
 	for _, match := range commands {
-		command, file := strings.Fields(match[1]+match[3]), match[2]
+		command := strings.Fields(match[1] + match[3])
+		file := match[2]
 		t.Run(file, func(t *testing.T) {
 			needLibraries(t, command)
 			prelude := ""
@@ -42,7 +43,8 @@ func TestManualCommands(t *testing.T) {
 				check("static std::vector<int> v; v.push_back(1);", false)
 				_, definitions, _ := strings.Cut(manual, "```cpp\n")
 				definitions, _, _ = strings.Cut(definitions, "```")
-				command, prelude = slices.Delete(command, at, at+1), prelude+definitions
+				command = slices.Delete(command, at, at+1)
+				prelude += definitions
 				check(`try { if (!boot->id) throw std::logic_error(""); } catch (...) {}`, false)
 				check(`throw std::logic_error("");`, true)
 			}

@@ -157,7 +157,8 @@ func buildDebugSource(t *testing.T, flags string) []byte {
 			t.Skip(err)
 		}
 	}
-	source, built := filepath.Join(t.TempDir(), "debug.c"), filepath.Join(t.TempDir(), "debug.wasm")
+	source := filepath.Join(t.TempDir(), "debug.c")
+	built := filepath.Join(t.TempDir(), "debug.wasm")
 	if err := os.WriteFile(source, []byte(debugSource), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -59,7 +59,8 @@ func (m module) code() []byte {
 		return string(rune(len(signatures) - 1))
 	}
 	for _, name := range m.imports {
-		from, signature := "sim", imported[name]
+		from := "sim"
+		signature := imported[name]
 		if wasiType, isWASI := wasiTypes[name]; isWASI {
 			from, signature = "wasi_snapshot_preview1", wasiType
 		}
@@ -274,7 +275,8 @@ func TestLoopsCanBeInterrupted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, ended := start(p), make(chan bool)
+		s := start(p)
+		ended := make(chan bool)
 		go func() {
 			s.Step(&raft.Input{Type: raft.Propose}, new(raft.Output))
 			close(ended)
@@ -378,7 +380,8 @@ func TestCopiesHaveSeparateLogs(t *testing.T) {
 	for _, from := range []raft.Index{2, 3} { // replace an entry, or append one
 		var original detachedServer
 		original.log = append(make([]raft.Entry, 0, 4), raft.Entry{Term: 1}, raft.Entry{Term: 1})
-		unchanged, other := original.Copy(), original.Copy().(*detachedServer)
+		unchanged := original.Copy()
+		other := original.Copy().(*detachedServer)
 		other.replaceEntries(from, []raft.Entry{{Term: 2}})
 		original.replaceEntries(from, []raft.Entry{{Term: 3}})
 		got := []raft.Term{unchanged.Entry(2).Term, other.Entry(from).Term, original.Entry(from).Term}

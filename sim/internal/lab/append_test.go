@@ -44,7 +44,8 @@ mix = {append = 2, get = 1}`)
 	if r := (&Lab{Thorough: true}).Run(s, 1, history.Observe); r.Status != Pass {
 		t.Fatalf("got %s with the violation %v, want a pass", r.Status, r.Violation)
 	}
-	appends, longest := map[record.Outcome]int{}, 0
+	appends := map[record.Outcome]int{}
+	longest := 0
 	for _, o := range history.Operations() {
 		if o.Action == record.Append {
 			appends[o.Outcome]++
@@ -92,7 +93,8 @@ func TestStressKeepsAMixWithoutAppends(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, sent := new(Lab), 0
+		l := new(Lab)
+		sent := 0
 		for seed := uint64(60); seed < 80; seed++ {
 			l.Run(s.Scenario, seed, func(r *record.Record) {
 				if r.Kind == record.Invoked && (r.Action == record.Append || r.Action == record.CompareAndSet) {

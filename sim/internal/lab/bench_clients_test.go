@@ -22,7 +22,8 @@ func BenchmarkCutOffClients(b *testing.B) {
 		strings.Join(clients, ", "))
 	for _, c := range []struct{ name, text string }{{"connected", load}, {"cut", load + cut}} {
 		b.Run(c.name, func(b *testing.B) {
-			s, l := parse(b, c.name, c.text), new(Lab)
+			s := parse(b, c.name, c.text)
+			l := new(Lab)
 			for b.Loop() {
 				l.Run(s, 1, nil)
 			}

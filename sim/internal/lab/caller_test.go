@@ -92,7 +92,9 @@ mixed_limits = true`)
 
 func TestFalseReportsReachFollowersUntilHealing(t *testing.T) {
 	s := parse(t, "reports", "duration = \"1s\"\nnum_clients = 0\ncaller.false_unreachable = \"5ms\"")
-	aboutLeader, aboutSelf, healed := 0, 0, false
+	aboutLeader := 0
+	aboutSelf := 0
+	healed := false
 	new(Lab).Run(s, 1, func(r *record.Record) {
 		healed = healed || r.Kind == record.Healed
 		switch {
@@ -181,7 +183,9 @@ fault = [{at = "1s", do = "reinstall", node = "n2"}]`)
 	if other := blind.Run(s, 1, func(*record.Record) {}); other.Hash != r.Hash {
 		t.Errorf("hash %v with a sink and without inspection, want %v", other.Hash, r.Hash)
 	}
-	s.Expect.Result, s.Expect.Check, s.Cluster.MaxEvents = "fail", "liveness", 50_000
+	s.Expect.Result = "fail"
+	s.Expect.Check = "liveness"
+	s.Cluster.MaxEvents = 50_000
 	if r := blind.Run(s, 1, nil); r.Ending != record.Exhausted {
 		t.Errorf("got the ending %v before the expected check failed, want %v", r.Ending, record.Exhausted)
 	}

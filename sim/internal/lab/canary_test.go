@@ -13,7 +13,8 @@ import (
 // must end in a violation. With correct disks, the same power loss must be harmless.
 func TestCanary_Fails(t *testing.T) {
 	seeds := deeptest.Of(40, 200)
-	lying, honest := builtIn(t, "canary"), builtIn(t, "canary")
+	lying := builtIn(t, "canary")
+	honest := builtIn(t, "canary")
 	honest.Cluster.Server.Disk.LieSync = 0
 	honest.Expect.Result = "pass"
 	l := Lab{Unread: onlyVerdict}

@@ -44,7 +44,8 @@ func TestOversizedRequests(t *testing.T) {
 func TestBinaryValuesAreUniqueAndKeepTheirSize(t *testing.T) {
 	s := parse(t, "binary", `num_nodes = 1
 workload = {requests_per_client = 30, mix = {write = 1}, binary_values = 1, value_size = 20}`)
-	values, invalid := map[string]bool{}, 0
+	values := map[string]bool{}
+	invalid := 0
 	r := new(Lab).Run(s, 1, func(r *record.Record) {
 		if r.Kind == record.Invoked && len(r.Value) == 20 {
 			values[r.Value] = true

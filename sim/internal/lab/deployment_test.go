@@ -43,9 +43,11 @@ func TestDrawn_RecordsDeploymentOptions(t *testing.T) {
 	t.Parallel()
 	const runs = 16
 	var l Lab
-	s, seen := builtInWith(t, "operator-storm", "workload.requests_per_client = 10"), map[string]int{}
+	s := builtInWith(t, "operator-storm", "workload.requests_per_client = 10")
+	seen := map[string]int{}
 	for seed := range uint64(runs) {
-		first, text := l.Run(s, seed, nil), l.Drawn(s, seed).TOML()
+		first := l.Run(s, seed, nil)
+		text := l.Drawn(s, seed).TOML()
 		kept, err := scenario.Parse("kept.toml", text)
 		if err != nil || kept.Cluster.Draws() {
 			t.Fatalf("seed %d: got the error %v, want a saved scenario that parses and has no random choices:\n%s",

@@ -132,7 +132,8 @@ func TestDrawn_ReproducesRunAtNemesisLimit(t *testing.T) {
 		t.Fatalf("got %d faults, and the nemesis stopped after %d; want 10000 for both",
 			len(drawn.Cluster.Faults), first.NemesisSpent)
 	}
-	verdict, unlimited := verdictOf(t, &first), first
+	verdict := verdictOf(t, &first)
+	unlimited := first
 	unlimited.NemesisSpent = 0
 	if verdictOf(t, &unlimited) == verdict {
 		t.Errorf("the verdict does not report that the nemesis stopped:\n%s", verdict)

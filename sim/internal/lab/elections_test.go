@@ -39,7 +39,8 @@ func failovers(t *testing.T, seed uint64, crashes int) []failover {
 	l.Run(s, seed, func(r *record.Record) {
 		switch {
 		case r.Kind == record.Crashed:
-			all, since = append(all, failover{crashed: r.Server}), r.At
+			all = append(all, failover{crashed: r.Server})
+			since = r.At
 		case r.Kind == record.BecameLeader && len(all) > 0 && all[len(all)-1].elected == raft.None:
 			last := &all[len(all)-1]
 			last.elected, last.leaderless = r.Server, r.At.Sub(since)
@@ -104,7 +105,8 @@ func mean(durations []vtime.Duration) float64 {
 }
 
 func deviation(durations []vtime.Duration) float64 {
-	squares, middle := 0., mean(durations)
+	squares := 0.
+	middle := mean(durations)
 	for _, s := range durations {
 		squares += math.Pow(inMs(s)-middle, 2)
 	}
@@ -135,7 +137,8 @@ func TestRestart_EnablesPreVote(t *testing.T) {
 	s.Cluster.Server.Raft.PreVote = false
 	for seed := range uint64(10) {
 		own := recordRun(t, s, seed).at(3)
-		before, after := own.during(0, vtime.Second), own.during(vtime.Second, 3*vtime.Second)
+		before := own.during(0, vtime.Second)
+		after := own.during(vtime.Second, 3*vtime.Second)
 		if len(before.of(record.BecameCandidate)) == 0 || len(before.of(record.BecamePreCandidate)) > 0 {
 			t.Errorf("seed %d: without pre_vote, n3 started %d elections and %d pre-votes, want only elections",
 				seed, len(before.of(record.BecameCandidate)), len(before.of(record.BecamePreCandidate)))

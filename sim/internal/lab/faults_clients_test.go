@@ -225,9 +225,11 @@ func TestMessageRule_MatchesRequestType(t *testing.T) {
 		file := scripted(clientBase+withRetry+`message = [{do = "drop", `+rule+"}]",
 			`at = "1s", client = "c1", get = "x"`, appendOfC1, appendOfC1)
 		missed, r := recordsOf(t, string(parse(t, "s", file).TOML()), 1, record.Missed)
-		got, warnings := uint32(0), 1
+		got := uint32(0)
+		warnings := 1
 		if len(missed) == 1 {
-			got, warnings = missed[0].Operation, 0
+			got = missed[0].Operation
+			warnings = 0
 		}
 		if got != want || len(r.NeverBegun) != warnings || len(r.Unapplied) != warnings {
 			t.Errorf("%s: drops request %d, want %d; warnings %q and %q", rule, got, want,
@@ -245,8 +247,10 @@ func hasClientFaults(s *scenario.Scenario) bool {
 func TestStressHasFaultsOfClients(t *testing.T) {
 	t.Parallel()
 	l := Lab{Unread: withHash}
-	stress, without := builtIn(t, "stress"), builtInWith(t, "stress", "client_faults=false")
-	found, seeds := 0, uint64(deeptest.Of(120, 3000))
+	stress := builtIn(t, "stress")
+	without := builtInWith(t, "stress", "client_faults=false")
+	found := 0
+	seeds := uint64(deeptest.Of(120, 3000))
 	for seed := uint64(1); seed <= seeds; seed++ {
 		s := stress.ForSeed(seed)
 		if !hasClientFaults(s) {

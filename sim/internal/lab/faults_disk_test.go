@@ -24,11 +24,13 @@ func (a recordedRun) syncs(id raft.ServerID, check func(began vtime.Time, takes 
 		case record.Written:
 			written = r.Number
 			if !underWay {
-				began, underWay = r.At, true
+				began = r.At
+				underWay = true
 			}
 		case record.Persisted:
 			check(began, r.At.Sub(began))
-			began, underWay = r.At, r.Number < written
+			began = r.At
+			underWay = r.Number < written
 		}
 	}
 }
@@ -101,7 +103,8 @@ func TestStallStore_DeposedLeaderRejectsUnconfirmedReads(t *testing.T) {
 	s.Cluster.Server.Reads = server.ReadIndex
 	refused := 0
 	for seed := range uint64(20) {
-		taken, confirmed := map[[2]uint32]bool{}, false
+		taken := map[[2]uint32]bool{}
+		confirmed := false
 		for _, r := range recordRun(t, s, seed).at(1).during(faultBegins, faultEnds) {
 			switch request := [2]uint32{r.Client, r.Operation}; r.Kind {
 			case record.TakenToRead:
@@ -179,7 +182,8 @@ func (a recordedRun) disks(restarted func(id raft.ServerID, at int, durable disk
 		case record.Appended, record.Truncated, record.Recovered:
 			log[r.Server] = r.Index
 		case record.Crashed:
-			atCrash[r.Server], log[r.Server] = log[r.Server], 0
+			atCrash[r.Server] = log[r.Server]
+			log[r.Server] = 0
 		case record.Restarted:
 			restarted(r.Server, i, durable[r.Server], atCrash[r.Server])
 			durable[r.Server] = diskOf(r)

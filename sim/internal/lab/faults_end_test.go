@@ -50,7 +50,8 @@ func TestFaultEnded_RecordedWhenLastEffectEnds(t *testing.T) {
 		for _, r := range all.of(record.FaultEnded) {
 			ends = append(ends, r.At)
 		}
-		after, when := all.began(2), all.began(3)
+		after := all.began(2)
+		when := all.began(3)
 		switch test.ends {
 		case atOnce:
 			if after < 0 || all[after].At != instant(500*ms) || when >= 0 {

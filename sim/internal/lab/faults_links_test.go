@@ -144,7 +144,8 @@ func TestCut_DropsOnlyMessagesOnCutLinks(t *testing.T) {
 		{`"partition", groups = [["n1", "n2", "n3"], ["n3", "n4", "n5"]]`,
 			parted(raft.SetOf(1, 2), raft.SetOf(4, 5))},
 		{`"partition", groups = [["n2", "n1"], ["n1", "n3"]]`, func(from, to raft.ServerID) bool {
-			rest, side := raft.SetOf(4, 5), raft.SetOf(1, 2, 3)
+			rest := raft.SetOf(4, 5)
+			side := raft.SetOf(1, 2, 3)
 			return parted(rest, side)(from, to) || from+to == 5 && (from == 2 || from == 3)
 		}},
 	} {

@@ -63,7 +63,8 @@ func TestRoles_RunEqualsThatWithNames(t *testing.T) {
 	for seed := range uint64(40) {
 		var l Lab
 		saved := parse(t, "f", string(l.Drawn(s, seed).Short()))
-		leader, leaders := raft.None, []raft.ServerID(nil)
+		leader := raft.None
+		leaders := []raft.ServerID(nil)
 		want := l.Run(s, seed, func(r *record.Record) {
 			if r.Kind == record.BecameLeader {
 				leader = r.Server

@@ -17,7 +17,8 @@ func (a recordedRun) stepTimes(id raft.ServerID) (times []vtime.Time) {
 	last := uint64(0)
 	for _, r := range a.at(id) {
 		if stepKinds[r.Kind] && r.Event != last {
-			times, last = append(times, r.At), r.Event
+			times = append(times, r.At)
+			last = r.Event
 		}
 	}
 	return times
@@ -31,7 +32,8 @@ const slowLeaderCPU = `{at = "1s", do = "slow_cpu", node = "n1", by = "4ms", for
 func TestSlowCPU_DelaysStepsWithoutLosingMessages(t *testing.T) {
 	for seed := range uint64(10) {
 		all := recordRun(t, fixedTiming(t, 3, slowLeaderCPU, ""), seed)
-		tight, before := 0, vtime.Time(0)
+		tight := 0
+		before := vtime.Time(0)
 		for _, at := range all.stepTimes(1) {
 			if apart := at.Sub(before); inForce(before) && apart < 4*ms {
 				t.Fatalf("seed %d: n1 took steps at %v and %v, want them at least 4ms apart", seed, before, at)
@@ -114,7 +116,8 @@ func TestSlowCPU_CrashDropsQueueButPauseKeepsIt(t *testing.T) {
 		for seed := range uint64(10) {
 			fault := slowLeaderCPU + fmt.Sprintf(`, {at = "%dms", do = %q, node = "n1", for = "100ms"}`, 1500+seed, do)
 			all := recordRun(t, fixedTiming(t, 3, fault, ""), seed)
-			begins, lasts := 1500*ms+vtime.Duration(seed)*ms, 100*ms
+			begins := 1500*ms + vtime.Duration(seed)*ms
+			lasts := 100 * ms
 			for _, at := range all.stepTimes(1) {
 				if at >= instant(begins) && at < instant(begins+lasts) {
 					t.Fatalf("seed %d: n1 took a step at %v, during its %s", seed, at, do)

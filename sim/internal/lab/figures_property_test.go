@@ -101,7 +101,8 @@ func TestThroughputIsAtMostTheArrivalRate(t *testing.T) {
 				arrivals = append(arrivals, at)
 			}
 		}
-		n, span := &r.Numbers, slices.Max(arrivals).Sub(slices.Min(arrivals))
+		n := &r.Numbers
+		span := slices.Max(arrivals).Sub(slices.Min(arrivals))
 		if int64(n.Served)*int64(span) > int64(len(arrivals))*int64(n.Window) {
 			t.Fatalf("%d requests were served in %v, but %d arrived in %v", n.Served, n.Window, len(arrivals), span)
 		}
@@ -110,7 +111,8 @@ func TestThroughputIsAtMostTheArrivalRate(t *testing.T) {
 
 func TestWritesWaitForAMajority(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		from, length := drawMillis(t, "at", 0, 2500), drawMillis(t, "for", 1, 3000)
+		from := drawMillis(t, "at", 0, 2500)
+		length := drawMillis(t, "for", 1, 3000)
 		keys := fmt.Sprintf("fault = [{at = %q, do = %q, nodes = ['n2', 'n3'], for = %q}]\n", from,
 			rapid.SampledFrom([]string{"crash", "power_loss", "pause"}).Draw(t, "verb"), length)
 		keys += "workload.timeout = '10s'\n"

@@ -46,7 +46,8 @@ func TestFollowersSaveTheTransferOfAValue(t *testing.T) {
 
 func TestStressWithFollowerReads(t *testing.T) {
 	var l Lab
-	stress, indexes := builtInWith(t, "stress", "raft.follower_reads=true"), 0
+	stress := builtInWith(t, "stress", "raft.follower_reads=true")
+	indexes := 0
 	for seed := range deeptest.Of[uint64](100, 1000) {
 		r := l.Run(stress.ForSeed(seed), seed, func(r *record.Record) {
 			if r.Kind == record.Delivered && r.Message == raft.ReadIndexResponse {

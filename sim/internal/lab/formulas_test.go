@@ -121,7 +121,8 @@ func TestIntervalsCoverTheMeanMaximum(t *testing.T) {
 	for k := 1.0; k <= 15; k++ {
 		want += 0.010 / k
 	}
-	s, l := figureCase(t, "few.toml").Scenario, Lab{Blind: true, Unread: Unread{Hash: true, Marks: true}}
+	s := figureCase(t, "few.toml").Scenario
+	l := Lab{Blind: true, Unread: Unread{Hash: true, Marks: true}}
 	values := make([]float64, 10_000)
 	for i := range values {
 		values[i] = inSeconds(l.Run(s, uint64(i+1), nil).Numbers.Latency.P99)

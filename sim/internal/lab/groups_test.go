@@ -22,7 +22,8 @@ func TestScenario_LateHeartbeats(t *testing.T) {
 		}
 		for _, fix := range []string{`groups.heartbeat = "100ms"`, `network.give_up = "10ms"`} {
 			fine := builtInWith(t, "late-heartbeats", fix)
-			fine.Expect.AtLeast, fine.Cluster.Duration = nil, vtime.Minute
+			fine.Expect.AtLeast = nil
+			fine.Cluster.Duration = vtime.Minute
 			r = l.Run(fine, seed, nil)
 			if r.Status != Pass || r.Groups.Elections > 2*r.Groups.Count || r.Ops.Answered() < r.Ops.Total {
 				t.Errorf("seed %d, %s: got %v %v with %+v and %+v, "+

@@ -51,7 +51,8 @@ func TestGuest_WrappedRaftHasSameTraceHash(t *testing.T) {
 	for _, name := range sampledNames() {
 		t.Run(name, func(t *testing.T) {
 			s := builtIn(t, name)
-			s.Cluster.Ranges.Serial, s.Cluster.Ranges.SnapshotFile = world.Range{}, world.Range{}
+			s.Cluster.Ranges.Serial = world.Range{}
+			s.Cluster.Ranges.SnapshotFile = world.Range{}
 			s.Cluster.Server.Raft.FollowerReads = false // no guest has them
 			own := l.Run(s, 42, nil)
 			s.Cluster.Server.Protocol = "wrapped"

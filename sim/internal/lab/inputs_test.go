@@ -49,8 +49,10 @@ workload = {requests_per_client = 3, retry = "50ms", sequence_base = 4_294_967_2
 }
 
 func TestTogetherChangesSeveralServersAtOnce(t *testing.T) {
-	first, added := raft.Servers(3), raft.SetOf(4, 5, 6)
-	learn, both := raft.Membership{Voters: first, Learners: added}, raft.Membership{Voters: first | added}
+	first := raft.Servers(3)
+	added := raft.SetOf(4, 5, 6)
+	learn := raft.Membership{Voters: first, Learners: added}
+	both := raft.Membership{Voters: first | added}
 	const add, replace = `do = "add_node", count = 3`, `do = "replace_node", nodes = ["n1", "n2", "n3"]`
 	for _, c := range []struct {
 		fault, option string

@@ -136,7 +136,8 @@ func TestDescribeNamesTheFirstEventThatDiffers(t *testing.T) {
 		golden.Printf(t, "%s", got)
 	}
 	describe("4 0.001500 17 n2 n3")
-	d.Second, d.SecondEnds = nil, true
+	d.Second = nil
+	d.SecondEnds = true
 	describe("4 0.001500 16 n2")
 }
 

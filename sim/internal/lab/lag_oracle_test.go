@@ -58,7 +58,8 @@ func TestLagAndResentMatchOracle(t *testing.T) {
 				if i := slices.IndexFunc(records, isExtension); i >= 0 {
 					records = records[:i]
 				}
-				c, lags := meter.Counts(0), slowLags(records)
+				c := meter.Counts(0)
+				lags := slowLags(records)
 				all := slowPercentiles(lags, len(lags))
 				got := [3]int64{c[cost.Lag], c[cost.CatchUp], c[cost.Resent]}
 				if want := [3]int64{int64(all.P50), int64(all.Longest), slowResent(records)}; got != want {
@@ -78,7 +79,8 @@ func slowLags(records []record.Record) (lags []vtime.Duration) {
 		server raft.ServerID
 		index  raft.Index
 	}
-	started, firstApplied := map[raft.ServerID]vtime.Time{}, map[raft.Index]vtime.Time{}
+	started := map[raft.ServerID]vtime.Time{}
+	firstApplied := map[raft.Index]vtime.Time{}
 	has := map[copyOfEntry]bool{}
 	get := func(r record.Record, index raft.Index) {
 		first, isLater := firstApplied[index]

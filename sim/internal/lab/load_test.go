@@ -37,7 +37,10 @@ func TestReplication_SendsEachEntryAboutOnce(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := parse(t, "load", test.text)
-			sent, entries, asked, answered := 0, 0, 0, 0
+			sent := 0
+			entries := 0
+			asked := 0
+			answered := 0
 			for seed := range seeds {
 				var l Lab
 				l.Run(s, uint64(seed+1), func(r *record.Record) {
@@ -91,7 +94,8 @@ func TestRestartedFollower_InstallsOnlyNewestSnapshot(t *testing.T) {
 	for seed := uint64(1); seed <= 5; seed++ {
 		var newest raft.Index // index of the newest snapshot on the other servers
 		var installed []raft.Index
-		away, lag := false, raft.Index(0)
+		away := false
+		lag := raft.Index(0)
 		var l Lab
 		l.Run(s, seed, func(r *record.Record) {
 			switch {
@@ -100,7 +104,8 @@ func TestRestartedFollower_InstallsOnlyNewestSnapshot(t *testing.T) {
 			case r.Kind == record.SnapshotTaken && r.Server != 3:
 				newest = max(newest, r.Index)
 			case r.Kind == record.SnapshotInstalled && r.Server == 3:
-				installed, lag = append(installed, r.Index), newest-r.Index
+				installed = append(installed, r.Index)
+				lag = newest - r.Index
 			}
 		})
 		if away || len(installed) != 1 || lag > 100 {

@@ -41,7 +41,8 @@ func TestMargin_NonNegativeExactlyWhenClusterHasLeader(t *testing.T) {
 			}
 		}
 		r := l.Run(parse(t, "f", text), seed, nil)
-		margins, gaps := r.Numbers.Margins, r.Numbers.Leaderless
+		margins := r.Numbers.Margins
+		gaps := r.Numbers.Leaderless
 		last := margins[len(margins)-1]
 		seen[last.More]++
 		all, _ := r.Numbers.WithoutLeader()

@@ -263,13 +263,15 @@ func TestCoverage_MessageCountsMatchTrace(t *testing.T) {
 		last := map[id]uint64{} // last message number sent on each link
 		var want coverage.Counts
 		r := l.Run(s, seed, func(r *record.Record) {
-			m, link := id{r.Server, r.Peer, r.Number}, id{r.Server, r.Peer, 0}
+			m := id{r.Server, r.Peer, r.Number}
+			link := id{r.Server, r.Peer, 0}
 			switch r.Kind {
 			case record.Crashed:
 				incarnations[r.Server]++
 			case record.Sent:
 				sent[m] = [2]int{incarnations[r.Server], incarnations[r.Peer]}
-				began[m], last[link] = r.At, r.Number
+				began[m] = r.At
+				last[link] = r.Number
 			case record.Delivered:
 				if arrived[m] {
 					want[coverage.DeliveredTwice]++

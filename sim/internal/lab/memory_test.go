@@ -39,7 +39,8 @@ func TestMemory_DoesNotGrowWithRunLength(t *testing.T) {
 	}
 	held(1) // warm up, so that one-time allocations do not skew the comparison
 	const minutes = 5
-	short, long := held(minutes), held(5*minutes)
+	short := held(minutes)
+	long := held(5 * minutes)
 	t.Logf("after %d minutes %d KB, after %d minutes %d KB", minutes, short>>10, 5*minutes, long>>10)
 	if long > short+short/5 {
 		t.Errorf("the heap grew from %d to %d bytes, want at most 20%% more", short, long)
@@ -60,7 +61,8 @@ func TestServersShareEqualSnapshots(t *testing.T) {
 raft.snapshot_every = 5
 caller.distinct_snapshots = %t
 workload = {requests_per_client = 80, mix = {write = 1}, keys = {count = 40}, value_size = "10KB"}`, distinct))
-		before, l := heap(), new(Lab)
+		before := heap()
+		l := new(Lab)
 		if r := l.Run(s, 1, nil); r.Status != Pass {
 			t.Fatalf("got %v (%v), want a pass", r.Status, r.Violation)
 		}

@@ -20,7 +20,8 @@ func TestLab_ReuseAfterStop(t *testing.T) {
 	for seed := range deeptest.Of[uint64](35, 300) {
 		s := parse(t, "hostile", fmt.Sprintf(hostile, 1+seed%7, seed%5))
 		used.RunUntil(s, seed, AfterEvent(1+seed*7%500), nil)
-		got, want := used.Run(s, seed+1, nil), new(Lab).Run(s, seed+1, nil)
+		got := used.Run(s, seed+1, nil)
+		want := new(Lab).Run(s, seed+1, nil)
 		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("seed %d: got %+v, want %+v as in a new Lab", seed, got, want)
 		}

@@ -58,7 +58,8 @@ func TestConstantArrivals(t *testing.T) {
 		{"num_clients=0", `workload={pool=[{name="own", num_clients=200, ` + load + "}]}"},
 	} {
 		const gap = 200 * vtime.Second / 20
-		byClient, phases := sendTimes(t, "default", set...), 0.0
+		byClient := sendTimes(t, "default", set...)
+		phases := 0.0
 		for number, times := range byClient {
 			if want := []vtime.Time{times[0], times[0].Add(gap), times[0].Add(2 * gap)}; !slices.Equal(times, want) {
 				t.Fatalf("%s: c%d sends at %v, want %v", set, number, times, want)
@@ -82,7 +83,8 @@ func TestBackoffDoublesUpToItsLimit(t *testing.T) {
 	} {
 		byClient := sendTimes(t, "backoff.toml", test.set)
 		for n := range 10 {
-			longest, sum := min(200*ms<<n, test.limit), 0.0
+			longest := min(200*ms<<n, test.limit)
+			sum := 0.0
 			for number, times := range byClient {
 				delay := times[n+1].Sub(times[n]) - test.attempt
 				if delay < longest/2 || delay > longest {
@@ -99,7 +101,8 @@ func TestBackoffDoublesUpToItsLimit(t *testing.T) {
 // TestRedirectSkipsBackoff relies on the clients that find a follower once the servers are back.
 func TestRedirectSkipsBackoff(t *testing.T) {
 	const want = 201 * vtime.Millisecond // the latency of the rejection, and retry
-	redirected, count := map[uint32]vtime.Time{}, 0
+	redirected := map[uint32]vtime.Time{}
+	count := 0
 	new(Lab).Run(figureCase(t, "backoff.toml").Scenario, 1, func(r *record.Record) {
 		switch at, ok := redirected[r.Client]; {
 		case r.Kind == record.Refused && r.Peer != 0:

@@ -51,7 +51,8 @@ func TestRampStepsAreMD1Queues(t *testing.T) {
 		{name="medium", num_clients=7, start="400s", stop="800s", arrivals={rate=110}},
 		{name="inherited", num_clients=20, start="800s", stop="1200s"}]`)
 	for i, rate := range []float64{50, 110, 140} {
-		p, wait := r.jsonPools()[i], md1Wait(rate, service)
+		p := r.jsonPools()[i]
+		wait := md1Wait(rate, service)
 		expectNear(t, "the arrivals of "+p.Name, float64(p.Due), rate*seconds, 3/math.Sqrt(rate*seconds))
 		expectNear(t, "the throughput of "+p.Name, float64(p.Rate)/1000, rate, 0.02)
 		expectNear(t, "the p50 of "+p.Name, inSeconds(p.P50), service+quantileOf(wait, 0.5, 0.06), 0.03)
@@ -224,7 +225,8 @@ func TestRandomPools(t *testing.T) {
 // checkLoad checks that the requests of a load are due within its period, and that a preload repeats
 // no key.
 func checkLoad(t *rapid.T, l *Lab, load world.Load, sent []record.Record) {
-	start, stop := l.world.Tally(load).Busy.From, load.Config.Plan.Stop
+	start := l.world.Tally(load).Busy.From
+	stop := load.Config.Plan.Stop
 	var keys []string
 	for _, r := range sent {
 		if !load.Has(r.Client) {
@@ -252,7 +254,8 @@ func TestOnlyPoolHasTheFiguresOfItsRun(t *testing.T) {
 		{"fault=[{at='3s',do='crash',nodes=['n1','n2']}]", "duration=5s"},
 	} {
 		r := runFigure(t, "pool-rate.toml", set...)
-		n, p := &r.Numbers, &r.pools[0]
+		n := &r.Numbers
+		p := &r.pools[0]
 		if p.Load.Window(MeasuredUntil(r)) != n.Window || p.Load.Served != n.Served || p.Latency != n.Latency ||
 			p.Load.Sent+p.Load.Unsent != n.Due {
 			t.Errorf("%q: the pool has %+v, but the run has %+v", set, p, n)

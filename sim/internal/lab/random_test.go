@@ -18,7 +18,9 @@ import (
 func TestGeneratedScenariosPass(t *testing.T) {
 	t.Parallel()
 	used := Lab{Thorough: true}
-	runs, recovered, waived := 0, 0, 0
+	runs := 0
+	recovered := 0
+	waived := 0
 	checkScenarios(t, generatedScenarios(t), func(t *rapid.T, s *scenario.Scenario, seed uint64) {
 		var core, leaders raft.ServerSet
 		damaged := false

@@ -106,7 +106,8 @@ func (a recordedRun) first(t testing.TB, from int, kind record.Kind, id raft.Ser
 func (a recordedRun) withoutTimes() recordedRun {
 	timeless := append(recordedRun(nil), a...)
 	for i := range timeless {
-		timeless[i].At, timeless[i].Event = 0, 0
+		timeless[i].At = 0
+		timeless[i].Event = 0
 	}
 	return timeless
 }
@@ -148,7 +149,8 @@ func (a recordedRun) messages() (all []*sentMessage) {
 			known[n] = &sentMessage{from: r.Server, to: r.Peer, sent: r.At}
 			all = append(all, known[n])
 		case record.Lost:
-			known[n].lost, known[n].cause = r.At, r.Text
+			known[n].lost = r.At
+			known[n].cause = r.Text
 		case record.Delivered:
 			known[n].arrived = append(known[n].arrived, r.At)
 		}

@@ -20,7 +20,8 @@ network.link = [{between = ["us", "ap"], latency = "80ms"}, {between = ["us", "m
 	r := l.Run(parse(t, "remote", cluster+servers+`c1 = "ap", c2 = "moon"}`), 1, nil)
 	got := r.jsonNumbers().Regions
 	for i := range got {
-		got[i].P99, got[i].Longest = 0, 0
+		got[i].P99 = 0
+		got[i].Longest = 0
 	}
 	// A request takes a round trip to the leader, one to a follower, and a sync of 1ms.
 	want := []jsonRegion{{"ap", 5, 163 * ms, 0, 0, 0}, {Region: "moon", Omitted: 5}, {"", 5, 5 * ms, 0, 0, 0}}
@@ -45,7 +46,8 @@ step = [
   {do = "timeout", node = "n1"}, {do = "sync", node = "n1"}, {do = "sync", node = "n1"},
   {do = "put", node = "n1"}, {do = "sync", node = "n1"},
 ]`), 1, nil)
-	got, want := r.jsonNumbers().Regions, []jsonRegion{{Region: "us"}, {Region: "ap"}}
+	got := r.jsonNumbers().Regions
+	want := []jsonRegion{{Region: "us"}, {Region: "ap"}}
 	if r.Ops.Answered() != 1 || !slices.Equal(got, want) {
 		t.Errorf("%d requests completed, in the regions %v; want 1, in %v", r.Ops.Answered(), got, want)
 	}

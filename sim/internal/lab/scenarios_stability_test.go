@@ -96,7 +96,8 @@ func TestScenario_DisruptiveServer(t *testing.T) {
 func TestScenario_DeafServer(t *testing.T) {
 	t.Parallel()
 	shows(t, "deaf-server", func(all recordedRun, _ *Result) string {
-		follower, leader := all.during(vtime.Second, 4*vtime.Second), all.during(5*vtime.Second, 8*vtime.Second)
+		follower := all.during(vtime.Second, 4*vtime.Second)
+		leader := all.during(5*vtime.Second, 8*vtime.Second)
 		down := leader.at(1).of(record.BecameFollower)
 		switch {
 		case follower.at(5).of(record.BecamePreCandidate) == nil:
@@ -123,9 +124,12 @@ func TestScenario_DeafServer(t *testing.T) {
 // options. With CheckQuorum, a leader that loses its majority steps down in its own term. Without
 // CheckQuorum, it stays leader until it sees a higher term.
 func TestScenario_MixedOptions(t *testing.T) {
-	elections, quit, deposed := [2]int{}, 0, [6]int{}
+	elections := [2]int{}
+	quit := 0
+	deposed := [6]int{}
 	shows(t, "mixed-options", func(all recordedRun, r *Result) string {
-		asked, leads := [6]bool{}, [6]raft.Term{}
+		asked := [6]bool{}
+		leads := [6]raft.Term{}
 		for _, r := range all {
 			switch r.Kind {
 			case record.BecamePreCandidate:
@@ -271,7 +275,8 @@ func TestScenario_LargeCluster(t *testing.T) {
 		sink := func(r *record.Record) { all = append(all, *r) }
 		return sink, func(r *Result) string {
 			down := all.during(2*vtime.Second, 12*vtime.Second)
-			votes, led := map[raft.ServerID]bool{}, down.of(record.BecameLeader)
+			votes := map[raft.ServerID]bool{}
+			led := down.of(record.BecameLeader)
 			switch {
 			case len(down.of(record.Crashed)) != 31 || all.of(record.BecameLeader)[0].Server != 1:
 				return fmt.Sprintf("%d servers crashed, want 31, including the leader n1", len(down.of(record.Crashed)))
@@ -328,7 +333,9 @@ func TestChaos_SamplesEveryOptionCombination(t *testing.T) {
 		reads         server.Reads
 		preVote, stay string // results of howMany
 	}
-	drawn, flights, duplicated := map[mixture]int{}, map[int]int{}, map[random.Ratio]int{}
+	drawn := map[mixture]int{}
+	flights := map[int]int{}
+	duplicated := map[random.Ratio]int{}
 	for seed := range uint64(1500) {
 		c := s.Cluster.Of(seed)
 		o := &c.Server.Raft

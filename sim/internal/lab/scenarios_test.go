@@ -58,7 +58,8 @@ func TestScenario_RollingRestart(t *testing.T) {
 					return fmt.Sprintf("%v crashed while %v was down, want n%d to crash while none is down",
 						r.Server, down, next)
 				}
-				down, answered = r.Server, 0
+				down = r.Server
+				answered = 0
 				next++
 			case r.Kind == record.Restarted:
 				if r.Index == 0 || answered == 0 {
@@ -142,7 +143,8 @@ func TestScenario_SplitBrain(t *testing.T) {
 // down.
 func TestScenario_OneWayCut(t *testing.T) {
 	shows(t, "one-way-cut", func(all recordedRun, _ *Result) string {
-		deaf, mute := all.during(vtime.Second+20*ms, 3*vtime.Second), all.during(4*vtime.Second, 6*vtime.Second)
+		deaf := all.during(vtime.Second+20*ms, 3*vtime.Second)
+		mute := all.during(4*vtime.Second, 6*vtime.Second)
 		switch {
 		case deaf.of(record.BecameCandidate) != nil:
 			return "a server started an election while n1 could still send"
@@ -161,7 +163,8 @@ func TestScenario_OneWayCut(t *testing.T) {
 // TestScenario_Bridge checks that the two sides communicate only through n3, and that a message
 // from n3 deposes the leader.
 func TestScenario_Bridge(t *testing.T) {
-	left, right := raft.SetOf(1, 2), raft.SetOf(4, 5)
+	left := raft.SetOf(1, 2)
+	right := raft.SetOf(4, 5)
 	shows(t, "bridge", func(all recordedRun, _ *Result) string {
 		cut := all.during(500*ms, 4500*ms)
 		heard := map[bool]int{}
@@ -289,7 +292,8 @@ func TestScenario_SlowDisk(t *testing.T) {
 func TestScenario_PowerLoss(t *testing.T) {
 	shows(t, "power-loss", func(all recordedRun, _ *Result) string {
 		at := map[uint64]int{}
-		back, answered := 0, [4]int{}
+		back := 0
+		answered := [4]int{}
 		for _, r := range all {
 			switch {
 			case r.Kind == record.Crashed:
@@ -346,13 +350,15 @@ func TestScenario_ClockDrift(t *testing.T) {
 func TestScenario_WAN(t *testing.T) {
 	t.Parallel()
 	least := []vtime.Duration{80 * ms, 160 * ms, 220 * ms} // minimum latency for the two clients in each region
-	sum, count := [3]vtime.Duration{}, [3]int{}
+	sum := [3]vtime.Duration{}
+	count := [3]int{}
 	runs, served := 0, 0
 	region := []int{0, 0, 1, 1, 2} // regions of n1 to n5
 	far := [3][3]vtime.Duration{{ms / 5, 40 * ms, 70 * ms}, {40 * ms, ms / 5, 110 * ms}, {70 * ms, 110 * ms}}
 	shows(t, "wan", func(all recordedRun, r *Result) string {
 		for _, l := range all.messages() {
-			from, to := region[l.from-1], region[l.to-1]
+			from := region[l.from-1]
+			to := region[l.to-1]
 			for _, arrived := range l.arrived {
 				took := arrived.Sub(l.sent)
 				if took < far[from][to] || from == to && took > ms {

@@ -86,7 +86,8 @@ func TestFewUnmetRequestsAreListed(t *testing.T) {
 // TestStoreRulesRepeatsAPut checks that store-rules passes, also if its put is applied and then retried.
 func TestStoreRulesRepeatsAPut(t *testing.T) {
 	var l Lab
-	s, repeated := builtIn(t, "store-rules"), uint64(0)
+	s := builtIn(t, "store-rules")
+	repeated := uint64(0)
 	for seed := range deeptest.Of[uint64](30, 10_000) {
 		r := l.Run(s, seed, nil)
 		repeated += r.Marks[coverage.RetryRepeated]

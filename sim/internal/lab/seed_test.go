@@ -32,7 +32,8 @@ func TestUsedSeed(t *testing.T) {
 			}
 		}
 	}
-	stress, tries := figureCase(t, "stress"), map[string]int{}
+	stress := figureCase(t, "stress")
+	tries := map[string]int{}
 	for seed := range deeptest.Of[uint64](100, 2000) {
 		timers := []string{`raft.waits = {n1 = ["200ms"]}`, `raft.election_timeout = "off"`}[seed%2]
 		isNew := func(name string) bool { tries[timers+name]++; return tries[timers+name] <= deeptest.Of(2, 20) }

@@ -100,7 +100,9 @@ func TestClustersOfEverySize(t *testing.T) {
 func TestEverySeedOfLeaderCrash(t *testing.T) {
 	t.Parallel()
 	watch := func() (record.Sink, func(*Result) string) {
-		crashes, answeredAfter, leading := 0, [3]int{}, raft.None
+		crashes := 0
+		answeredAfter := [3]int{}
+		leading := raft.None
 		crashedLeaders := 0
 		sink := func(r *record.Record) {
 			switch r.Kind {
@@ -175,9 +177,11 @@ func (w *partitionWatch) observe(r *record.Record) {
 	old := r.Server == 1 || r.Server == 2
 	switch r.Kind {
 	case record.FaultBegan:
-		w.cut, w.open = true, w.proposed > w.committed
+		w.cut = true
+		w.open = w.proposed > w.committed
 	case record.FaultEnded:
-		w.cut, w.healed = false, true
+		w.cut = false
+		w.healed = true
 	case record.Committed:
 		// Entries from before the partition may still commit, on n1, n2, and a server that had
 		// already acknowledged them.

@@ -25,8 +25,10 @@ func init() {
 			Role: raft.Candidate, HardState: raft.HardState{CurrentTerm: term, VotedFor: s.ID},
 			First: 1, Last: raft.LogState{Index: raft.Index(len(g.log)), Term: term}, Membership: s.Founders,
 		}
-		out.SaveHardState, out.HardState = true, g.view.HardState
-		out.SaveFrom, out.Entries = g.view.Last.Index, []raft.Entry{entry}
+		out.SaveHardState = true
+		out.HardState = g.view.HardState
+		out.SaveFrom = g.view.Last.Index
+		out.Entries = []raft.Entry{entry}
 		out.Messages = append(out.Messages, raft.Message{Type: raft.RequestVote, From: s.ID, To: 3 - s.ID, Term: term})
 		return g
 	}})

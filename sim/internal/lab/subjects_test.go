@@ -187,7 +187,8 @@ func TestScenarios_ExpectationsDetectEachRemovedPart(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, seeds := builtIn(t, name), deeptest.Of[uint64](1, subjectSeeds)
+			s := builtIn(t, name)
+			seeds := deeptest.Of[uint64](1, subjectSeeds)
 			if !deeptest.Deep && (i%4 > 0 || len(s.Expect.Sometimes) == 0 || s.Cluster.Groups.Count > 0) {
 				if status := goldenRun(new(Lab), s, goldenSeeds[0]).status; status != Pass {
 					t.Errorf("unmodified %s: got %s, want a pass", name, status)

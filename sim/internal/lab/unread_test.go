@@ -12,12 +12,14 @@ import (
 // TestUnread_DoesNotAffectRestOfResult checks that Lab.Unread does not affect the rest of a result.
 func TestUnread_DoesNotAffectRestOfResult(t *testing.T) {
 	t.Parallel()
-	whole, part := Lab{Blind: true}, Lab{Blind: true, Unread: Unread{Hash: true, Marks: true}}
+	whole := Lab{Blind: true}
+	part := Lab{Blind: true, Unread: Unread{Hash: true, Marks: true}}
 	violations := 0
 	for _, name := range sampledNames() {
 		s := builtIn(t, name)
 		for seed := range deeptest.Of[uint64](1, 3) {
-			want, got := whole.Run(s, seed, nil), part.Run(s, seed, nil)
+			want := whole.Run(s, seed, nil)
+			got := part.Run(s, seed, nil)
 			if got.Hash != 0 {
 				t.Errorf("%s, seed %d: got hash %v, want 0", name, seed, got.Hash)
 			}
@@ -26,7 +28,10 @@ func TestUnread_DoesNotAffectRestOfResult(t *testing.T) {
 					t.Errorf("%s, seed %d: %d times %v, want %d", name, seed, got.Marks[m], m, want.Marks[m])
 				}
 			}
-			want.Hash, want.Marks, want.Patterns, want.Hints = 0, got.Marks, got.Patterns, got.Hints
+			want.Hash = 0
+			want.Marks = got.Marks
+			want.Patterns = got.Patterns
+			want.Hints = got.Hints
 			if !reflect.DeepEqual(got, want) {
 				t.Errorf("%s, seed %d:\n%+v, want\n%+v", name, seed, got, want)
 			}

@@ -31,7 +31,8 @@ type selfProposer struct{ *wrapped }
 func (g selfProposer) Step(in *raft.Input, out *raft.Output) {
 	if g.Role() == raft.Leader && in.Type == raft.Timeout && in.Timer == raft.HeartbeatTimer && g.LastIndex() == 1 {
 		g.wrapped.Step(&raft.Input{Type: raft.Propose, Command: kv.Command{Op: kv.Noop}.Encode()}, out)
-		out.Proposed, out.Arm = raft.LogState{}, 1<<raft.HeartbeatTimer
+		out.Proposed = raft.LogState{}
+		out.Arm = 1 << raft.HeartbeatTimer
 		return
 	}
 	g.wrapped.Step(in, out)

@@ -23,7 +23,8 @@ func TestWalk_PausingDoesNotChangeRun(t *testing.T) {
 		seen.Close()
 
 		seen = timeline.New(&parts, options)
-		walk, stride := new(Lab).Walk(s, seed, seen.Observe), 1+seed*seed
+		walk := new(Lab).Walk(s, seed, seen.Observe)
+		stride := 1 + seed*seed
 		at := Moment{}
 		for event := stride; at.Result == nil; event += stride {
 			walk.Before(event)

@@ -26,7 +26,8 @@ type writeOrders struct {
 func (o *writeOrders) observe(r *record.Record) {
 	switch id := r.Server; r.Kind {
 	case record.Started, record.Restarted:
-		o.written[id], o.persisted[id] = 0, 0
+		o.written[id] = 0
+		o.persisted[id] = 0
 	case record.Written:
 		o.written[id] = r.Number
 		if r.Success {
@@ -57,8 +58,11 @@ func TestWriteOrdersOfEachImplementation(t *testing.T) {
 		for _, name := range []string{"rewrite-storm", "disk-storm"} {
 			s := builtIn(t, name)
 			c := &s.Cluster
-			c.Server.Protocol, c.Server.Disk.Serial, c.Server.Disk.SnapshotFile = want.protocol, true, true
-			c.Ranges.Serial, c.Ranges.SnapshotFile = world.Range{}, world.Range{}
+			c.Server.Protocol = want.protocol
+			c.Server.Disk.Serial = true
+			c.Server.Disk.SnapshotFile = true
+			c.Ranges.Serial = world.Range{}
+			c.Ranges.SnapshotFile = world.Range{}
 			for seed := uint64(1); seed <= 30; seed++ {
 				if r := l.Run(s, seed, seen.observe); r.Violation != nil {
 					t.Errorf("%s, seed %d, protocol %q: %+v", name, seed, want.protocol, r.Violation)

@@ -38,7 +38,8 @@ func TestDistributionMeansAndBounds(t *testing.T) {
 		}
 		// The standard error of the mean is width/sqrt(12*trials). Five standard errors are
 		// width/219.
-		mean, want := sum/trials, float64(c.min+c.max)/2
+		mean := sum / trials
+		want := float64(c.min+c.max) / 2
 		if math.Abs(mean-want) > float64(c.max-c.min)/200 {
 			t.Errorf("%s: the mean is %v, want about %v", c.name, mean, want)
 		}
@@ -155,8 +156,10 @@ func TestEmpiricalRisesWithinItsBounds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		values := rapid.SliceOfN(numbers(0, MaxSample), 1, 50).Draw(t, "values")
 		d := EmpiricalOf(values)
-		a, b := rapid.Uint64().Draw(t, "a"), rapid.Uint64().Draw(t, "b")
-		low, high := d.Draw(min(a, b)), d.Draw(max(a, b))
+		a := rapid.Uint64().Draw(t, "a")
+		b := rapid.Uint64().Draw(t, "b")
+		low := d.Draw(min(a, b))
+		high := d.Draw(max(a, b))
 		if low > high || !slices.Contains(values, low) || !slices.Contains(values, high) {
 			t.Errorf("draws %#x and %#x give %d and %d of %d", min(a, b), max(a, b), low, high, values)
 		}
@@ -175,7 +178,8 @@ func TestNoDistributionAllocatesToDraw(t *testing.T) {
 		Constantly(7), UniformBetween(1, 9), ExponentialOf(9), ShiftedExponentialOf(1, 9), LognormalOf(1, 9),
 		ParetoOf(1, 9), EmpiricalOf([]int64{1, 9}),
 	} {
-		stream, ordinal := NewStream(42, Link(1, 2)), uint64(0)
+		stream := NewStream(42, Link(1, 2))
+		ordinal := uint64(0)
 		if n := testing.AllocsPerRun(1000, func() {
 			ordinal++
 			copied := d

@@ -188,7 +188,8 @@ func TestTimesPowerAtTheEdges(t *testing.T) {
 
 func TestTimes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		n, factor := numbers(0, MaxSample).Draw(t, "n"), numbers(0, MaxSample).Draw(t, "factor")
+		n := numbers(0, MaxSample).Draw(t, "n")
+		factor := numbers(0, MaxSample).Draw(t, "factor")
 		want := new(big.Float).SetPrec(precision).SetInt64(n)
 		want.Mul(want, inUnits(factor, fractionBits))
 		if got := times(n, fixed(factor)); got != rounded(want) {
@@ -199,7 +200,8 @@ func TestTimes(t *testing.T) {
 
 func TestProportion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		x, part := numbers(0, MaxSample).Draw(t, "x"), numbers(0, MaxSample).Draw(t, "part")
+		x := numbers(0, MaxSample).Draw(t, "x")
+		part := numbers(0, MaxSample).Draw(t, "part")
 		whole := numbers(1, MaxSample).Draw(t, "whole")
 		want := new(big.Int).Mul(big.NewInt(x), big.NewInt(part))
 		want.Quo(want, big.NewInt(whole))

@@ -192,7 +192,8 @@ func TestNeighboursAreIndependent(t *testing.T) {
 		for _, lag := range []uint64{1, 2, 8, 256} {
 			var cells [16][256]int
 			for i := range uint64(samples) {
-				a, b := sequence.draw(i), sequence.draw(i+lag)
+				a := sequence.draw(i)
+				b := sequence.draw(i + lag)
 				for position := range cells {
 					nibbles := a>>(4*position)&15<<4 | b>>(4*position)&15
 					cells[position][nibbles]++

@@ -81,10 +81,13 @@ const noise = 1e-8
 
 // accepts reports whether got is within the allowed error of the quantile with the given tail.
 func (tr reference) accepts(got int64, side int, tail float64) bool {
-	want, off := tr.quantile(side, tail), tr.tolerance+noise
-	low, high := want*(1-off)-1, want*(1+off)+1
+	want := tr.quantile(side, tail)
+	off := tr.tolerance + noise
+	low := want*(1-off) - 1
+	high := want*(1+off) + 1
 	// In a cell that reaches the minimum or MaxSample, accept any value within the cell.
-	in, out := tr.quantile(side, tail*17/16), tr.quantile(side, tail*16/17)
+	in := tr.quantile(side, tail*17/16)
+	out := tr.quantile(side, tail*16/17)
 	if side == lower && tail < minTail*17/16 {
 		low = tr.quantile(side, 0)*(1-noise) - 1
 	}

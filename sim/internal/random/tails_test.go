@@ -28,7 +28,8 @@ func TestAllQuantilesAreTrue(t *testing.T) {
 		ref := referenceFor(c.distribution)
 		for side := range 2 {
 			for step := range (points - 1) * between {
-				octave, within := step/(16*between), step%(16*between)
+				octave := step / (16 * between)
+				within := step % (16 * between)
 				tail := uint64(16*between+within) << 28 / between << octave
 				got := c.distribution.Draw(drawAt(side, tail))
 				if p := math.Ldexp(float64(tail), -64); !ref.accepts(got, side, p) {
@@ -69,7 +70,8 @@ func TestAnyQuantileIsTrue(t *testing.T) {
 		d := anyWithTail(t)
 		ref := referenceFor(d)
 		for range 100 {
-			side, tail := rapid.IntRange(0, 1).Draw(t, "side"), tails(t)
+			side := rapid.IntRange(0, 1).Draw(t, "side")
+			tail := tails(t)
 			p := math.Ldexp(float64(max(tail, 1<<32)), -64)
 			if got := d.Draw(drawAt(side, tail)); !ref.accepts(got, side, p) {
 				t.Errorf("%v: on side %d the number at %v is %d, want %.0f within %.2g",
@@ -92,7 +94,8 @@ func TestDrawsRiseWithinTheirBounds(t *testing.T) {
 		for side := range 2 {
 			tail := tails(t)
 			near := max(tail, tail+rapid.Uint64().Draw(t, "distance")>>1>>rapid.IntRange(0, 62).Draw(t, "shift"))
-			a, b := drawAt(side, tail), drawAt(side, near)
+			a := drawAt(side, tail)
+			b := drawAt(side, near)
 			if low, high := d.Draw(min(a, b)), d.Draw(max(a, b)); low > high || low < least || high > greatest {
 				t.Errorf("%v: draws %#x and %#x give %d and %d within %d to %d",
 					d, min(a, b), max(a, b), low, high, least, greatest)
@@ -123,7 +126,8 @@ func TestMinimaAreReached(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		least := numbers(1, MaxSample-1).Draw(t, "min")
 		great := numbers(least+1, MaxSample).Draw(t, "mean or p99")
-		shifted, pareto := ShiftedExponentialOf(least, great), ParetoOf(least, great)
+		shifted := ShiftedExponentialOf(least, great)
+		pareto := ParetoOf(least, great)
 		if shifted.Draw(0) != least || pareto.Draw(0) != least {
 			t.Errorf("from %d to %d, the least draw gives %d and %d",
 				least, great, shifted.Draw(0), pareto.Draw(0))
@@ -138,7 +142,8 @@ func TestMinimaAreReached(t *testing.T) {
 func (q *quantiles) moments() (mean, square float64) {
 	for side := range q {
 		for point := range points - 1 {
-			a, b := float64(q[side][point]), float64(q[side][point+1])
+			a := float64(q[side][point])
+			b := float64(q[side][point+1])
 			p := tailAt(point+1) - tailAt(point)
 			mean += p * (a + b) / 2
 			square += p * (a*a + a*b + b*b) / 3
@@ -155,7 +160,8 @@ func TestMeansAreTrue(t *testing.T) {
 		if c.distribution.Max == MaxSample {
 			continue // MaxSample truncates this distribution early
 		}
-		ref, tolerance := referenceFor(c.distribution), 0.0001
+		ref := referenceFor(c.distribution)
+		tolerance := 0.0001
 		if c.distribution.Kind == Lognormal || c.distribution.Kind == Pareto {
 			tolerance = ref.tolerance
 		}
@@ -169,8 +175,10 @@ func TestMeansAreTrue(t *testing.T) {
 func TestSamplesAreTrue(t *testing.T) {
 	const trials = 100_000
 	for _, c := range withTails {
-		ref, stream := referenceFor(c.distribution), NewStream(42, Link(1, 2))
-		exceeded, sum := make([]int, len(ranks)), 0.0
+		ref := referenceFor(c.distribution)
+		stream := NewStream(42, Link(1, 2))
+		exceeded := make([]int, len(ranks))
+		sum := 0.0
 		for ordinal := range uint64(trials) {
 			number := float64(c.distribution.Draw(stream.Draw(ordinal, Latency)))
 			sum += number

@@ -82,7 +82,8 @@ func overlayWith(t *testing.T, file, text, replacement string) string {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	edited, overlay := filepath.Join(dir, "edited.go"), filepath.Join(dir, "overlay.json")
+	edited := filepath.Join(dir, "edited.go")
+	overlay := filepath.Join(dir, "overlay.json")
 	replace, _ := json.Marshal(map[string]any{"Replace": map[string]string{file: edited}})
 	for name, data := range map[string][]byte{
 		edited:  []byte(strings.Replace(string(source), text, replacement, 1)),

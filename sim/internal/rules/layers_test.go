@@ -37,7 +37,8 @@ func layerOf(path string) (top string, layer int) {
 			dir = packagePath(dir)
 			contains := path == dir || dir != "sim/internal" && strings.HasPrefix(path, dir+"/")
 			if contains && len(dir) > len(top) {
-				top, layer = dir, i+1
+				top = dir
+				layer = i + 1
 			}
 		}
 	}

@@ -12,7 +12,8 @@ func TestDropFirst_MovesFewElements(t *testing.T) {
 			}
 			moved := 0
 			for dropped := 0; len(list) > 0; {
-				n, front := min(step, len(list)), &list[0]
+				n := min(step, len(list))
+				front := &list[0]
 				list = DropFirst(list, n)
 				dropped += n
 				hasWrongEnds := len(list) > 0 && (list[0] != dropped || list[len(list)-1] != length-1)

@@ -34,7 +34,8 @@ func TestClient_RetriesAfterCrashButTimesOutAfterPowerLoss(t *testing.T) {
 		leads := records.of(record.BecameLeader)[1]
 		for _, m := range missed {
 			own := records.byClient(m.Client).where(func(r *record.Record) bool { return r.Operation == m.Operation })
-			returned, took := own.of(record.Returned).wantOne(t, "end of the request"), vtime.Duration(0)
+			returned := own.of(record.Returned).wantOne(t, "end of the request")
+			took := vtime.Duration(0)
 			took = returned.At.Sub(own.of(record.Invoked).wantOne(t, "the request").At)
 			if test.do == record.PowerLoss && (returned.Outcome != record.Unknown || took != vtime.Second) {
 				t.Errorf("%v: got %+v after %v, want the outcome unknown after 1s", test.do, returned, took)
@@ -159,7 +160,8 @@ func TestClient_UsesLeaderAfterRejection(t *testing.T) {
 	})
 	records, ending := run(t, config, 1)
 	wantEnding(t, ending, record.Settled)
-	invoked, returned := records.of(record.Invoked), records.of(record.Returned)
+	invoked := records.of(record.Invoked)
+	returned := records.of(record.Returned)
 	if invoked[0].Server != 2 || returned[0].Outcome != record.Rejected {
 		t.Errorf("first request: got server %v and outcome %v, want n2 and a rejection",
 			invoked[0].Server, returned[0].Outcome)
@@ -177,7 +179,9 @@ func TestClientsLearnOfTheNewLeader(t *testing.T) {
 	deposed := 0
 	for seed := range deeptest.Of[uint64](15, 50) {
 		config := defaultWorld(func(c *Config) {
-			c.Client.ThinkTime, c.Client.Requests, c.Duration = between(0, 800*ms), 20, 10*vtime.Second
+			c.Client.ThinkTime = between(0, 800*ms)
+			c.Client.Requests = 20
+			c.Duration = 10 * vtime.Second
 			c.Server.Raft.CheckQuorum = seed%2 == 0
 		}, with(on(record.Isolate, 1, 500*ms, vtime.Second), on(record.Crash, 2, 2*vtime.Second, 500*ms),
 			on(record.Pause, 3, 3*vtime.Second, vtime.Second), on(record.Crash, 1, 5*vtime.Second, 500*ms)))

@@ -136,8 +136,10 @@ func crosses(r *record.Record, from, to raft.ServerSet) bool {
 
 func TestCutsKeepMessagesFromArriving(t *testing.T) {
 	const begins, ends = 200 * ms, 700 * ms
-	at, lasts := instant(begins), ends-begins
-	left, right := raft.SetOf(1, 2), raft.SetOf(3, 4, 5)
+	at := instant(begins)
+	lasts := ends - begins
+	left := raft.SetOf(1, 2)
+	right := raft.SetOf(3, 4, 5)
 	for _, test := range []struct {
 		fault    fault.Fault
 		from, to raft.ServerSet
@@ -149,7 +151,8 @@ func TestCutsKeepMessagesFromArriving(t *testing.T) {
 		{fault.Fault{Do: record.Cut, From: 1, To: 3}, raft.SetOf(1), raft.SetOf(3), false},
 		{fault.Fault{Do: record.Cut, From: 1, To: 3, Both: true}, raft.SetOf(1), raft.SetOf(3), true},
 	} {
-		test.fault.At, test.fault.For = at, lasts
+		test.fault.At = at
+		test.fault.For = lasts
 		records, _ := run(t, defaultWorld(lasting(2*vtime.Second), with(test.fault)), 4)
 		during := records.between(begins, ends)
 		there := func(r *record.Record) bool { return crosses(r, test.from, test.to) }

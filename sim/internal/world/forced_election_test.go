@@ -31,7 +31,8 @@ func TestForcedElection_RespectsPreVoteAndCheckQuorum(t *testing.T) {
 		{"Figure 2", false, false, record.BecameCandidate, 3},
 	} {
 		config := defaultWorld(noTraffic, with(on(record.Stand, 3, at, 0)), func(c *Config) {
-			c.Server.Raft.PreVote, c.Server.Raft.CheckQuorum = test.preVote, test.checkQuorum
+			c.Server.Raft.PreVote = test.preVote
+			c.Server.Raft.CheckQuorum = test.checkQuorum
 		})
 		var c World
 		records, _ := runIn(t, &c, config, 1)

@@ -15,7 +15,8 @@ func TestGroupCommit_SpeedsUpBlockingSyncs(t *testing.T) {
 			c.Clients, c.Client.Requests, c.Client.ThinkTime = 20, 20, constantly(0)
 			c.Client.Timeout = vtime.Minute
 			c.Server.Disk.Fsync = constantly(10 * ms)
-			c.Server.SyncsBlock, c.Server.GroupCommit = true, group
+			c.Server.SyncsBlock = true
+			c.Server.GroupCommit = group
 		})
 		records, ending := run(t, config, 1)
 		wantEnding(t, ending, record.Settled)

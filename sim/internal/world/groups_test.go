@@ -17,7 +17,8 @@ func withGroupConfig(config groups.Config) func(*Config) {
 // TestGroupsShareTheFaultsOfTheirMachines checks that the other Raft groups elect new leaders when
 // a machine crashes, pauses, or is isolated. A disk stall causes no election.
 func TestGroupsShareTheFaultsOfTheirMachines(t *testing.T) {
-	at, long := vtime.Second, 500*ms
+	at := vtime.Second
+	long := 500 * ms
 	for _, test := range []struct {
 		fault fault.Fault
 		led   int // how often the last leaderless group elects a leader

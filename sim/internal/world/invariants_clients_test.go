@@ -65,7 +65,9 @@ func (w *simChecker) observeClient(r *record.Record) {
 		if q.returned || int(r.Number) != q.attempts+1 || r.At.Sub(q.lastSent) < w.config.Client.Retry {
 			w.fail(r, "client retried too soon, out of order, or after the request returned")
 		}
-		q.attempts, q.lastSent, q.refused = q.attempts+1, r.At, false
+		q.attempts++
+		q.lastSent = r.At
+		q.refused = false
 	case record.Missed:
 		q.refused = q.refused || r.Text == record.ConnectionRefused
 	case record.Proposed, record.Refused:
@@ -110,7 +112,10 @@ func (w *simChecker) observeInvoked(c *clientModel, r *record.Record) {
 	c.requests = append(c.requests, q)
 	needs := w.config.Client.Retry > 0 && r.Action != record.OpenSession
 	if c.unopened != nil { // the request that needed the session fails without an attempt
-		q.since, q.attempts, c.unopened, needs = c.unopened.since, 0, nil, r.Index != 0
+		q.since = c.unopened.since
+		q.attempts = 0
+		c.unopened = nil
+		needs = r.Index != 0
 	}
 	if needs != (r.Index != 0) {
 		w.fail(r, "request lacks a required session or has an unneeded one")
@@ -122,9 +127,11 @@ func (w *simChecker) observeInvoked(c *clientModel, r *record.Record) {
 	if s == nil || s.open || r.Number <= s.sequence {
 		w.fail(r, "session is unknown or busy, or reuses a sequence number")
 	}
-	s.open, s.sequence = true, r.Number
+	s.open = true
+	s.sequence = r.Number
 	if s.awaited != nil {
-		q.since, s.awaited = s.awaited.since, nil
+		q.since = s.awaited.since
+		s.awaited = nil
 	}
 }
 

@@ -34,7 +34,8 @@ func (s trace) trips() (trips []trip, sent map[[2]raft.ServerID]trace) {
 
 // regions places n1, n2, and c1 in the region "us", and n3, n4, and c2 in "eu". n5 is in neither.
 func regions(c *Config) {
-	us, eu := network.End{Region: "us"}, network.End{Region: "eu"}
+	us := network.End{Region: "us"}
+	eu := network.End{Region: "eu"}
 	takes := func(d vtime.Duration) *random.Distribution {
 		latency := constantly(d)
 		return &latency
@@ -79,7 +80,8 @@ func TestLatencyDependsOnTheRegions(t *testing.T) {
 		records, _ := run(t, config, seed)
 		trips, _ := records.trips()
 		for _, trip := range trips {
-			from, to := trip.delivered.Server, trip.delivered.Peer
+			from := trip.delivered.Server
+			to := trip.delivered.Peer
 			pairs[[2]raft.ServerID{from, to}] = true
 			want := latencyIn(serverIn[from], serverIn[to])
 			if got := trip.delivered.At.Sub(trip.sent); got != want {

@@ -22,7 +22,8 @@ func withPriorities(priorities ...int) func(*Config) {
 func TestPriority_HighestBecomesLeader(t *testing.T) {
 	for seed := range uint64(20) {
 		records, _ := run(t, defaultWorld(withPriorities(0, 1, 1, 3, 2), lasting(3*vtime.Second)), seed)
-		leaders, asked := records.of(record.BecameLeader), records.of(record.TransferAsked)
+		leaders := records.of(record.BecameLeader)
+		asked := records.of(record.TransferAsked)
 		if last := leaders[len(leaders)-1]; last.Server != 4 || last.At > instant(300*ms) || len(asked) > 3 {
 			t.Errorf("seed %d: got final leader %v at %v after %d transfers, want n4 by 300ms after at most 3",
 				seed, last.Server, last.At, len(asked))
@@ -69,7 +70,8 @@ func TestFollowClients_MovesLeaderToRegionWithMostClients(t *testing.T) {
 	}
 	for seed := range uint64(20) {
 		config := defaultWorld(lasting(3 * vtime.Second))
-		config.FollowClients, config.Network.Places = true, places
+		config.FollowClients = true
+		config.Network.Places = places
 		records, _ := run(t, config, seed)
 		leaders := records.of(record.BecameLeader)
 		if last := leaders[len(leaders)-1].Server; last != 2 && last != 3 {

@@ -27,7 +27,9 @@ func TestReseed(t *testing.T) {
 		return digests
 	}
 	const event = 100
-	first, again, other := run(event, 1), run(event, 1), run(event, 2)
+	first := run(event, 1)
+	again := run(event, 1)
+	other := run(event, 2)
 	if first[len(first)-1] != again[len(again)-1] {
 		t.Errorf("same seeds: got digest %x, want %x", again[len(again)-1], first[len(first)-1])
 	}

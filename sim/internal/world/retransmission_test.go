@@ -80,7 +80,9 @@ func TestRetransmission_BacksOffExponentiallyDuringIsolation(t *testing.T) {
 func TestRetransmission_TurnsRandomLossIntoDelay(t *testing.T) {
 	lossy := func(c *Config) { c.Network.Loss = random.One / 2 }
 	records, _ := run(t, defaultWorld(retransmits, lossy, lasting(60*vtime.Second)), 1)
-	arrived, tries, sent := records.arrivals(t), map[vtime.Duration]int{}, 0
+	arrived := records.arrivals(t)
+	tries := map[vtime.Duration]int{}
+	sent := 0
 	for _, r := range records.of(record.Sent) {
 		if r.At > instant(50*vtime.Second) {
 			break
@@ -122,7 +124,9 @@ func TestRetransmission_IsCanceledByCrash(t *testing.T) {
 			with(cut, on(record.Crash, crashes, crash, restart-crash)))
 		config.Servers = 2
 		records, _ := run(t, config, 1)
-		arrived, before, after := records.arrivals(t), 0, 0
+		arrived := records.arrivals(t)
+		before := 0
+		after := 0
 		for _, r := range records.of(record.Sent) {
 			_, came := arrived[nameOf(&r)]
 			switch {

@@ -13,7 +13,8 @@ import (
 
 // retrying makes clients retry and discover the leader themselves.
 func retrying(c *Config) {
-	c.Client.Timeout, c.Client.Retry = 100*ms, 20*ms
+	c.Client.Timeout = 100 * ms
+	c.Client.Retry = 20 * ms
 	c.Client.Route = client.Discover
 }
 
@@ -28,7 +29,8 @@ func (s trace) ofRequest(number, operation uint32) trace {
 func TestRetry_ExecutesOnceDespiteLossAndDuplication(t *testing.T) {
 	for seed := range uint64(50) {
 		config := defaultWorld(retrying, func(c *Config) {
-			c.Network.Loss, c.Network.Duplicate = random.One/5, random.One/3
+			c.Network.Loss = random.One / 5
+			c.Network.Duplicate = random.One / 3
 		})
 		records, ending := run(t, config, seed)
 		wantEnding(t, ending, record.Settled)
@@ -62,11 +64,14 @@ func TestRequest_IsProposedOrRejectedOncePerDelivery(t *testing.T) {
 		server                  raft.ServerID
 	}
 	config := defaultWorld(retrying, func(c *Config) {
-		c.Network.Loss, c.Network.Duplicate = random.One/5, random.One/3
+		c.Network.Loss = random.One / 5
+		c.Network.Duplicate = random.One / 3
 		c.Faults = []fault.Fault{crashOf(fault.Leader, 100*ms, 50*ms), crashOf(fault.Leader, 400*ms, 50*ms)}
 		c.Client.ThinkTime = constantly(50 * ms)
 	})
-	refused, copies, later := 0, 0, 0
+	refused := 0
+	copies := 0
+	later := 0
 	for seed := range uint64(20) {
 		records, _ := run(t, config, seed)
 		seen := map[delivery]bool{}
@@ -122,7 +127,8 @@ func TestRetry_FollowsLeaderHint(t *testing.T) {
 func TestRetry_EndsAsRejectedIfAllAttemptsAreRejected(t *testing.T) {
 	config := defaultWorld(retrying,
 		func(c *Config) {
-			c.Clients, c.Duration = 1, vtime.Second
+			c.Clients = 1
+			c.Duration = vtime.Second
 			c.Server.Heartbeat, c.Server.ElectionTimeout = 0, constantly(0)
 			c.Client.GiveUp = 290 * ms
 			c.Network.Latency = constantly(5 * ms)
@@ -158,7 +164,8 @@ func TestScript_SendsOneRequestAtATimeWhenDue(t *testing.T) {
 	})
 	records, ending := run(t, config, 1)
 	wantEnding(t, ending, record.Settled)
-	invoked, returned := records.byClient(1).of(record.Invoked), records.byClient(1).of(record.Returned)
+	invoked := records.byClient(1).of(record.Invoked)
+	returned := records.byClient(1).of(record.Returned)
 	if len(invoked) != 3 || len(records.byClient(2).of(record.Invoked)) != 1 {
 		t.Fatalf("clients 1 and 2 sent %d and %d requests, want 3 and 1",
 			len(invoked), len(records.byClient(2).of(record.Invoked)))

@@ -41,7 +41,8 @@ func TestSettleBound(t *testing.T) {
 		none = carry // one empty batch, since no client retries
 		rest = asking + electing + log + none
 	)
-	slow, longTimeout := constantly(40*ms), between(600*ms, 900*ms)
+	slow := constantly(40 * ms)
+	longTimeout := between(600*ms, 900*ms)
 	half := -int64(random.One) / 2
 	for _, test := range []struct {
 		name   string
@@ -71,7 +72,8 @@ func TestSettleBound(t *testing.T) {
 		// with one sync each.
 		{"one server blocks on syncs", fixedLatency(withOwn(Own{SyncsBlock: new(true)})), rest + 8*ms + 15*ms},
 		{"all servers block on syncs, and clients retry", fixedLatency(func(c *Config) {
-			c.Server.SyncsBlock, c.Client.Retry = true, 100*ms
+			c.Server.SyncsBlock = true
+			c.Client.Retry = 100 * ms
 		}), asking + 400*ms + electing + 15*(carry+ms) + 426*ms},
 		{"batches of one entry", fixedLatency(func(c *Config) { c.Server.Raft.BatchMax = 1 }),
 			rest + (416-7)*carry},
@@ -107,8 +109,11 @@ func TestExcuse(t *testing.T) {
 	}
 	type tolerance int // which liveness failures are tolerated
 	const none, elections, all tolerance = 0, 1, 2
-	values, reasons := regexp.MustCompile(`\b(n\d+|\d\w*s)\b`), map[string]string{}
-	short, fixed, off := between(20*ms, 300*ms), constantly(300*ms), constantly(0)
+	values := regexp.MustCompile(`\b(n\d+|\d\w*s)\b`)
+	reasons := map[string]string{}
+	short := between(20*ms, 300*ms)
+	fixed := constantly(300 * ms)
+	off := constantly(0)
 	for _, test := range []struct {
 		name   string
 		change func(*Config)

@@ -17,8 +17,11 @@ func challenged(changes ...func(*Config)) *Config {
 	return defaultWorld(append([]func(*Config){
 		with(on(record.Isolate, 1, vtime.Second, vtime.Second)), lasting(3 * vtime.Second),
 		func(c *Config) {
-			c.Clients, c.Client.Route, c.Client.Requests = 4, client.Challenge, 200
-			c.Client.ThinkTime, c.Client.Timeout = constantly(30*ms), 200*ms
+			c.Clients = 4
+			c.Client.Route = client.Challenge
+			c.Client.Requests = 200
+			c.Client.ThinkTime = constantly(30 * ms)
+			c.Client.Timeout = 200 * ms
 		},
 	}, changes...)...)
 }
@@ -28,7 +31,9 @@ func challenged(changes ...func(*Config)) *Config {
 func TestLeaderGuess(t *testing.T) {
 	for seed := range uint64(20) {
 		records, _ := run(t, challenged(), seed)
-		guess, wrong, compared := newLeaderGuess(5, 150*ms), 0, 0
+		guess := newLeaderGuess(5, 150*ms)
+		wrong := 0
+		compared := 0
 		var elected record.Record
 		for _, r := range records {
 			guess.observe(&r)
@@ -59,7 +64,8 @@ func TestChallengers_SendRequestsToOldAndNewLeader(t *testing.T) {
 			requests[r.Client] = append(requests[r.Client], r)
 		}
 	}
-	writes, reads := requests[client.Writer], requests[client.Reader]
+	writes := requests[client.Writer]
+	reads := requests[client.Reader]
 	for _, r := range slices.Concat(writes, reads) {
 		if r.Server != elected.Server {
 			t.Errorf("c%d sends a request to %v, want the new leader %v", r.Client, r.Server, elected.Server)

@@ -45,7 +45,8 @@ func TestUntilLeader_DoesNotEndBeforeLastElection(t *testing.T) {
 		"the next leader crashes as well": {[]fault.Fault{leader(record.Crash, sec, 0), second}, 5 * sec, 3},
 	} {
 		full := defaultWorld(with(test.faults...), lasting(6*sec), func(c *Config) {
-			c.Server.Raft.PreVote, c.Server.Raft.CheckQuorum = false, false
+			c.Server.Raft.PreVote = false
+			c.Server.Raft.CheckQuorum = false
 			if len(test.faults) == 0 {
 				c.FirstLeader = raft.None
 			}
@@ -59,7 +60,8 @@ func TestUntilLeader_DoesNotEndBeforeLastElection(t *testing.T) {
 			if end := lastRecord(records); end.At > instant(test.longest) {
 				t.Errorf("%s, seed %d: run ended at %v, want by %v", name, seed, end.At, test.longest)
 			}
-			want, got := elections(all), elections(records)
+			want := elections(all)
+			got := elections(records)
 			if len(got) != len(want) || got[len(got)-1] != want[len(want)-1] {
 				t.Errorf("%s, seed %d: got %d role changes, want the same %d as in the full run",
 					name, seed, len(got), len(want))

@@ -11,7 +11,8 @@ func TestKeyHistory_IsOutdated(t *testing.T) {
 	request := func(action record.Action, value string, outcome record.Outcome, from, to vtime.Time) record.Operation {
 		o := record.Operation{Action: action, Value: value, Outcome: outcome, InvokedAt: from, ReturnedAt: to}
 		if action == record.Get {
-			o.Value, o.Read = "", value
+			o.Value = ""
+			o.Read = value
 		}
 		return o
 	}

@@ -32,7 +32,8 @@ func (c rosterCall) applyTo(m raft.Membership) raft.Membership {
 // response takes effect at any later time, or never.
 func TestRosterCoversEveryOutcome(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		r, actual := roster{voters: raft.Servers(3)}, raft.Membership{Voters: raft.Servers(3)}
+		r := roster{voters: raft.Servers(3)}
+		actual := raft.Membership{Voters: raft.Servers(3)}
 		var delayed []rosterCall
 		for range 12 {
 			id := raft.ServerID(rapid.IntRange(1, 5).Draw(t, "server"))

@@ -20,17 +20,20 @@ const hour = 60 * vtime.Minute
 func idleWorld(servers int, changes ...func(*Config)) *Config {
 	const link = 2 * ms
 	return defaultWorld(append([]func(*Config){fixedDelays, func(c *Config) {
-		c.Servers, c.Clients = servers, 1
+		c.Servers = servers
+		c.Clients = 1
 		c.Network.Latency = constantly(link)
 		c.Server.Heartbeat = 10 * hour
 		c.Server.ElectionTimeout = between(20*hour, 30*hour)
-		c.Duration, c.Client.Timeout = 10*hour, hour
+		c.Duration = 10 * hour
+		c.Client.Timeout = hour
 	}}, changes...)...)
 }
 
 // leaseReads makes clients send only reads, which the leader serves under its lease.
 func leaseReads(c *Config) {
-	c.Server.Reads, c.Server.Raft.CheckQuorum = server.ReadLease, true
+	c.Server.Reads = server.ReadLease
+	c.Server.Raft.CheckQuorum = true
 	c.Client.Mix = client.Mix{Get: 1}
 }
 
@@ -106,7 +109,8 @@ func TestSlowCPU_WaitMatchesMD1Queue(t *testing.T) {
 		durations := latencies(t, idleWorld(1, leaseReads, with(slow), func(c *Config) {
 			gap := random.ExponentialOf(int64(vtime.Second) / int64(test.perSecond))
 			c.Client.Arrivals = client.Arrivals{Rate: 1000 * test.perSecond, Gap: gap}
-			c.Client.Requests, c.Client.LanesMax = 30_000, 1000
+			c.Client.Requests = 30_000
+			c.Client.LanesMax = 1000
 		}))
 		var sum vtime.Duration
 		for _, took := range durations {
@@ -135,7 +139,8 @@ func TestBlockingSync_LeaderAndFollowersSyncInSequence(t *testing.T) {
 		{true, 1, 1, 2*link + sync}, {true, 1, 10, 2*link + 10*sync},
 	} {
 		config := idleWorld(test.servers, atOnce(test.clients, asked, record.Put), func(c *Config) {
-			c.Server.Disk.Fsync, c.Server.SyncsBlock = constantly(sync), test.blocks
+			c.Server.Disk.Fsync = constantly(sync)
+			c.Server.SyncsBlock = test.blocks
 		})
 		if took := slices.Max(latencies(t, config)); took != test.last {
 			t.Errorf("%+v: got a max latency of %v, want %v", test, took, test.last)
@@ -150,7 +155,8 @@ func TestBlockingSync_DefersAllOtherWork(t *testing.T) {
 	const begins, ends = 200 * ms, 900 * ms
 	config := defaultWorld(fixedDelays, with(on(record.StallDisk, 1, begins, ends-begins)), func(c *Config) {
 		c.Server.SyncsBlock = true
-		c.Client.ThinkTime, c.Client.Requests = constantly(10*ms), 50
+		c.Client.ThinkTime = constantly(10 * ms)
+		c.Client.Requests = 50
 	})
 	records, _ := run(t, config, 1)
 	own := records.atServer(1)

@@ -62,7 +62,8 @@ func (e *event) before(other *event) bool {
 
 func (b *bare) push(after time.Duration, e event) {
 	b.pushed++
-	e.at, e.ordinal = b.now+after, b.pushed
+	e.at = b.now + after
+	e.ordinal = b.pushed
 	b.events = append(b.events, e)
 	i := len(b.events) - 1
 	for ; i > 0 && e.before(&b.events[(i-1)/2]); i = (i - 1) / 2 {
@@ -72,7 +73,8 @@ func (b *bare) push(after time.Duration, e event) {
 }
 
 func (b *bare) pop() event {
-	first, last := b.events[0], len(b.events)-1
+	first := b.events[0]
+	last := len(b.events) - 1
 	e := b.events[last]
 	b.events[last] = event{}
 	b.events = b.events[:last]
@@ -132,7 +134,8 @@ func (b *bare) start(id uint64) {
 		Logger: &etcd.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
 	})
 	must(err)
-	n.RawNode, n.store = node, map[string]string{}
+	n.RawNode = node
+	n.store = map[string]string{}
 	b.push(time.Duration(b.rng.Int64N(int64(bareTick))), event{do: (*bare).onTick, server: id, number: n.incarnation})
 }
 
@@ -155,7 +158,8 @@ func (b *bare) onMessage(e *event) {
 func (b *bare) onCrash(*event) {
 	if id := b.leader(); id != 0 {
 		n := &b.nodes[id]
-		n.RawNode, n.waiting = nil, [1 + bareClients]uint64{}
+		n.RawNode = nil
+		n.waiting = [1 + bareClients]uint64{}
 		n.incarnation++
 		b.push(time.Second, event{do: func(b *bare, e *event) { b.start(e.server) }, server: id})
 	}
@@ -274,7 +278,8 @@ func must(err error) {
 // as the full simulator does for scenarios/bench.toml (3,400 to 4,200).
 func TestBare(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
-		one, other := runBare(seed), runBare(seed)
+		one := runBare(seed)
+		other := runBare(seed)
 		if one.delivered != other.delivered || one.answered != other.answered {
 			t.Errorf("seed %d delivers %d messages, then %d", seed, one.delivered, other.delivered)
 		}

@@ -70,7 +70,8 @@ func TestReadsWhatItWrites(t *testing.T) {
 			message.Entries = entries
 		}
 		start := guest.Start{ID: message.From, Founders: message.Membership, Heartbeat: 7}
-		start.Disk.Entries, start.Disk.Snapshot.Data = message.Entries, message.Data
+		start.Disk.Entries = message.Entries
+		start.Disk.Snapshot.Data = message.Data
 		start.Disk.Base.Index = message.PrevLogIndex
 		base := rapid.Uint32Max(1<<30).Draw(t, "base")
 		for wrote, read := range map[Struct]Struct{

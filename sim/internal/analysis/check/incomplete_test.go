@@ -14,7 +14,8 @@ func TestDisabledChecksHideNoGap(t *testing.T) {
 			t.Errorf("%s: %+v, although all checks are enabled", c.name, e)
 		}
 		checker := checkWithout(SetOf(Checks()...), build(c.bad))
-		v, e := &checker.view, checker.Exemptions()
+		v := &checker.view
+		e := checker.Exemptions()
 		lacksLog := v.commitsUnknown || v.unknownDisks != 0 ||
 			slices.ContainsFunc(v.servers[:], func(s serverView) bool { return s.logUnknown })
 		if lacksLog && !e.Incomplete().Has(CommitVerified) || v.model.unknown && !e.Incomplete().Has(Sessions) {

@@ -16,7 +16,8 @@ func (s *script) commitsRequest(
 	command := string(rune('a'+index)) + key
 	s.invokes(client, operation, command, key, 0, 0)
 	r := &s.records[len(s.records)-1]
-	r.Action, r.Value = action, value
+	r.Action = action
+	r.Value = value
 	s.commitsCommand(client, operation, index, command)
 	return command
 }

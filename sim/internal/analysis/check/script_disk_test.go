@@ -98,7 +98,10 @@ func (s *script) startsElection(id raft.ServerID, term raft.Term) {
 func (s *script) message(
 	kind record.Kind, messageType raft.MessageType, from, to raft.ServerID, rest record.Record,
 ) {
-	rest.Kind, rest.Message, rest.Server, rest.Peer = kind, messageType, from, to
+	rest.Kind = kind
+	rest.Message = messageType
+	rest.Server = from
+	rest.Peer = to
 	rest.Success = messageType == raft.RequestVoteResponse || messageType == raft.AppendEntriesResponse ||
 		messageType == raft.InstallSnapshotResponse
 	s.add(rest)

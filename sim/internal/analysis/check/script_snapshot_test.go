@@ -35,7 +35,8 @@ func (s *script) writesSnapshot(id raft.ServerID, snap snapshot) {
 func (s *script) addSnapshotToWrite(id raft.ServerID, snap snapshot, keepsLog bool) {
 	d := &s.disks[id]
 	if !keepsLog || d.last < snap.index {
-		d.last, d.lastTerm = snap.index, snap.term
+		d.last = snap.index
+		d.lastTerm = snap.term
 	}
 	s.put(record.Record{
 		Kind: record.SnapshotWritten, Server: id, Number: d.number,
@@ -70,7 +71,8 @@ func (s *script) compacts(id raft.ServerID, snap snapshot, index raft.Index) {
 // keeps the entries after the snapshot.
 func (s *script) installs(id, leader raft.ServerID, snap snapshot, keepsLog bool) {
 	r := s.snapshotRecord(record.SnapshotInstalled, id, snap)
-	r.Peer, r.Success = leader, keepsLog
+	r.Peer = leader
+	r.Success = keepsLog
 	s.add(r)
 }
 
@@ -163,7 +165,8 @@ func (s *script) appliesChange(id raft.ServerID, index raft.Index, term raft.Ter
 	for i := range s.records {
 		if appended := &s.records[i]; appended.Kind == record.Appended &&
 			appended.Index == index && appended.EntryTerm == term {
-			r.Entry, r.Digest = appended.Entry, appended.Digest
+			r.Entry = appended.Entry
+			r.Digest = appended.Digest
 		}
 	}
 	r.State = state

@@ -177,7 +177,9 @@ func (s *script) clientRejected(client, operation uint32) {
 func (s *script) clientSucceeds(client, operation uint32, index raft.Index, term raft.Term, command string) {
 	r := entryRecord(record.Returned, raft.None, index, term, command)
 	r.Entry = 0 // a Returned record has no entry kind
-	r.Client, r.Operation, r.Outcome = client, operation, record.OK
+	r.Client = client
+	r.Operation = operation
+	r.Outcome = record.OK
 	s.add(r)
 }
 

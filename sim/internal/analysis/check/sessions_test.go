@@ -40,7 +40,9 @@ func (s *script) commitsCommand(client, operation uint32, index raft.Index, comm
 // executes makes n1 apply a command with the given result.
 func (s *script) executes(index raft.Index, command string, result reply) {
 	r := entryRecord(record.Applied, n1, index, 1, command)
-	r.Outcome, r.Value, r.Success = result.outcome, result.value, result.effect
+	r.Outcome = result.outcome
+	r.Value = result.value
+	r.Success = result.effect
 	s.add(r)
 }
 

@@ -23,7 +23,10 @@ func randomWholeHistory(r *rand.Rand) (ops []record.Operation) {
 		o.Returned = o.Invoked + 1 + i + 10*r.Uint64N(2)*r.Uint64N(5)
 		kind := r.IntN(4)
 		if i == requests-1 {
-			kind, o.Client, o.Invoked, o.Returned = 2+r.IntN(2), 0, 1000, 1001
+			kind = 2 + r.IntN(2)
+			o.Client = 0
+			o.Invoked = 1000
+			o.Returned = 1001
 		}
 		switch {
 		case kind == 0 || i == 0:
@@ -33,7 +36,8 @@ func randomWholeHistory(r *rand.Rand) (ops []record.Operation) {
 		case kind == 1:
 			o.Action, o.Outcome = record.Clear, []record.Outcome{record.Unknown, record.Unknown, record.OK}[r.IntN(3)]
 		case kind == 2:
-			o.Action, o.Outcome = record.Get, record.KeyMissing
+			o.Action = record.Get
+			o.Outcome = record.KeyMissing
 		default:
 			o.Action, o.Read = record.Get, values[max(0, len(values)-1-r.IntN(4)/3)]
 		}
@@ -51,24 +55,30 @@ func runWith(text string, ops []record.Operation) []record.Record {
 			Action: o.Action, Key: o.Key, Value: o.Value,
 		}
 		end := begin
-		end.Kind, end.Event, end.Outcome, end.Value = record.Returned, o.Returned, o.Outcome, o.Read
+		end.Kind = record.Returned
+		end.Event = o.Returned
+		end.Outcome = o.Outcome
+		end.Value = o.Read
 		if o.Client == 0 {
 			begin.Kind, end.Kind = record.Submitted, record.Answered
 		}
 		requests = append(requests, begin, end)
 	}
 	slices.SortFunc(requests, func(a, b record.Record) int { return cmp.Compare(a.Event, b.Event) })
-	frame, final := wholeRun(text, "heal, probe p, fence 1 p"), len(requests)-2
+	frame := wholeRun(text, "heal, probe p, fence 1 p")
+	final := len(requests) - 2
 	all := slices.Concat(frame[:2], requests[:final], frame[2:len(frame)-1], requests[final:], frame[len(frame)-1:])
 	for i := range all {
-		all[i].Event, all[i].At = uint64(i+1), 0
+		all[i].Event = uint64(i + 1)
+		all[i].At = 0
 	}
 	return all
 }
 
 // TestWholeHistoriesAgreeWithBruteForce passes records to the checker as a run does, so it covers every shortcut.
 func TestWholeHistoriesAgreeWithBruteForce(t *testing.T) {
-	r, counts := rand.New(rand.NewPCG(1, 0)), map[bool]int{}
+	r := rand.New(rand.NewPCG(1, 0))
+	counts := map[bool]int{}
 	var checker Checker
 	accepts := func(text string, ops []record.Operation) bool {
 		resetWhole(&checker, text)

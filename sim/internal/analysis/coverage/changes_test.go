@@ -13,7 +13,10 @@ func snapshot(kind record.Kind, id raft.ServerID, through raft.Index) record.Rec
 // snapshotMessage returns a record about an InstallSnapshot message from n1 to n2.
 func snapshotMessage(kind record.Kind, through raft.Index) record.Record {
 	r := snapshot(kind, 1, through)
-	r.Peer, r.Number, r.Message, r.Membership = 2, 1, raft.InstallSnapshot, raft.Membership{}
+	r.Peer = 2
+	r.Number = 1
+	r.Message = raft.InstallSnapshot
+	r.Membership = raft.Membership{}
 	return r
 }
 
@@ -21,7 +24,8 @@ func snapshotMessage(kind record.Kind, through raft.Index) record.Record {
 // after it.
 func installed(through raft.Index, keeps bool) record.Record {
 	r := snapshot(record.SnapshotInstalled, 2, through)
-	r.Peer, r.Success = 1, keeps
+	r.Peer = 1
+	r.Success = keeps
 	return r
 }
 
@@ -29,7 +33,8 @@ func installed(through raft.Index, keeps bool) record.Record {
 // log.
 func snapshotWritten(number uint64, through raft.Index, keeps bool) record.Record {
 	r := snapshot(record.SnapshotWritten, 1, through)
-	r.Number, r.Success = number, keeps
+	r.Number = number
+	r.Success = keeps
 	return r
 }
 
@@ -89,7 +94,8 @@ var (
 // configured returns a record in which a server appends a configuration.
 func configured(id raft.ServerID, index raft.Index, m raft.Membership) record.Record {
 	r := appended(id, index, 1)
-	r.Entry, r.Membership = raft.Configuration, m
+	r.Entry = raft.Configuration
+	r.Membership = m
 	return r
 }
 
@@ -97,7 +103,8 @@ func configured(id raft.ServerID, index raft.Index, m raft.Membership) record.Re
 // log.
 func restartWithConfig(id raft.ServerID, index raft.Index, m raft.Membership) []record.Record {
 	found := configured(id, index, m)
-	found.Kind, found.Term = record.Recovered, 0
+	found.Kind = record.Recovered
+	found.Term = 0
 	return []record.Record{at(record.Crashed, id), restarted(id, 1, 0, index), join(found)}
 }
 

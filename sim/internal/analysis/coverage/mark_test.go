@@ -98,10 +98,12 @@ func TestSets(t *testing.T) {
 		for i := range sets {
 			maps[i] = map[Mark]bool{}
 			for _, m := range marks.Draw(t, "with") {
-				sets[i], maps[i][m] = sets[i].With(m), true
+				sets[i] = sets[i].With(m)
+				maps[i][m] = true
 			}
 			for _, m := range marks.Draw(t, "without") {
-				sets[i], maps[i][m] = sets[i].Without(m), false
+				sets[i] = sets[i].Without(m)
+				maps[i][m] = false
 			}
 		}
 		both := sets[0].And(&sets[1])
@@ -133,7 +135,8 @@ func TestTheHighestMarksFitASet(t *testing.T) {
 }
 
 func TestCountsAddUp(t *testing.T) {
-	a, b := Counts{SplitVote: 2}, Counts{SplitVote: 3, AllDown: 1}
+	a := Counts{SplitVote: 2}
+	b := Counts{SplitVote: 3, AllDown: 1}
 	a.Add(&b)
 	among := []Mark{AllDown, Overtaken, SplitVote, TwoLeaders}
 	if a[SplitVote] != 5 || a[AllDown] != 1 || a.Seen(among) != 2 ||

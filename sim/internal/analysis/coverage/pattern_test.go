@@ -57,7 +57,8 @@ func TestPatternsAreOfAServer(t *testing.T) {
 		among.Observe([]record.Record{r})
 		r.Server = 2
 		r.Kind = record.Invoked
-		r.Message, r.Success = 0, false
+		r.Message = 0
+		r.Success = false
 		among.Observe([]record.Record{r})
 	}
 	if len(alone.List()) < 3 {

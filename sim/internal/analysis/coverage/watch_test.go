@@ -152,7 +152,8 @@ func BenchmarkObserve(b *testing.B) {
 			Message: raft.AppendEntries, Success: true,
 		}
 		delivered := sent
-		delivered.Kind, delivered.Event = record.Delivered, 2*number+1
+		delivered.Kind = record.Delivered
+		delivered.Event = 2*number + 1
 		applied := record.Record{
 			Event: 2*number + 1, Kind: record.Applied, Server: 2, Index: raft.Index(number),
 		}

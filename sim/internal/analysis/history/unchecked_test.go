@@ -20,9 +20,11 @@ import (
 func jepsenLines(calls string) string {
 	var b strings.Builder
 	for call := range strings.SplitSeq(calls, "; ") {
-		words, fields := strings.Fields(call), ""
+		words := strings.Fields(call)
+		fields := ""
 		if strings.HasPrefix(call, `"`) {
-			fields, words = words[0]+",", words[1:]
+			fields = words[0] + ","
+			words = words[1:]
 		}
 		if !strings.Contains(fields, "process") {
 			fields += `"process":0,`
@@ -265,7 +267,8 @@ func randomCalls(r *rand.Rand, isWrong bool) []testCall {
 		{f: "write", outcome: "ok", key: 1, value: "7", invoked: -400, returned: -399},
 		{f: "append", outcome: "ok", key: 2, value: "0", invoked: -398, returned: -397},
 	}
-	values, isLoose := [3]string{1: "7", 2: "0"}, [3]bool{}
+	values := [3]string{1: "7", 2: "0"}
+	isLoose := [3]bool{}
 	for i := range 1 + r.IntN(7) {
 		c := testCall{key: 1 + r.IntN(2), invoked: 100*i - 20*r.IntN(12) - 10 + i, returned: 100*i + 20*r.IntN(12) + i}
 		c.f = []string{"write", "cas", "read", "read", "other"}[r.IntN(5)]
@@ -344,7 +347,9 @@ func (s style) file(calls []testCall) string {
 }
 
 func (s style) line(process int, c *testCall, event string) string {
-	name, f, value := fmt.Sprint(process), c.f, c.value
+	name := fmt.Sprint(process)
+	f := c.f
+	value := c.value
 	if s.hasNames {
 		name = `"p` + name + `"`
 	}
@@ -400,7 +405,8 @@ func damage(r *rand.Rand, file string) string {
 	if r.IntN(2) == 0 {
 		at = strings.LastIndexByte(file[:at], '\n') + 1
 	}
-	before, after := file[:at], file[at:]
+	before := file[:at]
+	after := file[at:]
 	_, nextLines, _ := strings.Cut(after, "\n")
 	junk := []string{"}", "]", ")", "{", "[", ",", `"`, "\n", "\r", "\x00", "\ufeff", "x", "null", "[]", "{}"}
 	return []string{
@@ -416,10 +422,12 @@ func TestEveryRequestIsCheckedOrCounted(t *testing.T) {
 	for seed := range deeptest.Of[uint64](3000, 100_000) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		s := randomStyle(r)
-		file, marker := s.file(randomCalls(r, true)), `"invoke"`
+		file := s.file(randomCalls(r, true))
+		marker := `"invoke"`
 		if seed%5 == 0 {
 			const request = `{"action":"write","value":1,"invoked_ns":1,"returned_ns":2}`
-			file, marker = strings.Repeat(request+"\n", 3), `"action"`
+			file = strings.Repeat(request+"\n", 3)
+			marker = `"action"`
 			if s.isArray {
 				file = "[" + request + ",\n" + request + "]\n"
 			}

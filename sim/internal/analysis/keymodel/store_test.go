@@ -112,7 +112,8 @@ func observe(c kv.Command, s State, others map[string]string, do applier) (obser
 	if s.Present {
 		apply(&store, kv.Command{Op: kv.Write, Key: c.Key, Value: s.Value})
 	}
-	result, left := do(&store, c), map[string]string{}
+	result := do(&store, c)
+	left := map[string]string{}
 	for _, key := range store.Keys() {
 		left[key], _ = store.Lookup(key)
 	}

@@ -17,7 +17,9 @@ import (
 // extend up to overlap units to either side.
 func historyWithClears(seed uint64, requests, effective int, overlap uint64) *History {
 	const clients = 5
-	random, h, state := rand.New(rand.NewPCG(seed, 0)), &History{Model: keymodel.Standard}, keymodel.State{}
+	random := rand.New(rand.NewPCG(seed, 0))
+	h := &History{Model: keymodel.Standard}
+	state := keymodel.State{}
 	for i := range uint64(requests) {
 		at := 10 * (i + clients) // when the request takes effect
 		o := record.Operation{

@@ -56,7 +56,8 @@ func TestHistoriesAgreeWithTheDefinition(t *testing.T) {
 			oracle.Mutate(random, operations)
 		}
 		h := History{Model: oracle.Model, Requests: inOrder(operations), Label: label}
-		want, verdicts := oracle.IsLinearizable(operations), h.CheckKeys()
+		want := oracle.IsLinearizable(operations)
+		verdicts := h.CheckKeys()
 		if got := len(verdicts) == 0; got != want {
 			t.Fatalf("seed %d: linearizable %t, by the definition %t:\n%+v", seed, got, want, operations)
 		}
@@ -172,7 +173,8 @@ func TestLocksAgreeWithTheDefinition(t *testing.T) {
 			}
 		}
 		h := History{Model: oracle.Model, Requests: inOrder(operations), Label: label}
-		want, verdicts := oracle.IsLinearizable(operations), h.CheckKeys()
+		want := oracle.IsLinearizable(operations)
+		verdicts := h.CheckKeys()
 		if got := len(verdicts) == 0; got != want {
 			t.Fatalf("seed %d: linearizable %t, by the definition %t:\n%+v", seed, got, want, operations)
 		}

@@ -17,9 +17,12 @@ func letters(value string) []string { return strings.Split(value, "") }
 // randomList returns a short history of a list whose tokens are letters. It may not be linearizable.
 func randomList(random *rand.Rand) []record.Operation {
 	count := 2 + random.IntN(6)
-	operations, times, value := make([]record.Operation, count), random.Perm(2*count), ""
+	operations := make([]record.Operation, count)
+	times := random.Perm(2 * count)
+	value := ""
 	for i := range operations {
-		begin, end := min(times[2*i], times[2*i+1]), max(times[2*i], times[2*i+1])
+		begin := min(times[2*i], times[2*i+1])
+		end := max(times[2*i], times[2*i+1])
 		operations[i] = record.Operation{Invoked: uint64(begin + 1), Returned: uint64(end + 1), Outcome: record.OK}
 	}
 	slices.SortFunc(operations, func(a, b record.Operation) int { // by the time at which each takes effect

@@ -14,7 +14,9 @@ import (
 // linearizable history must stay linearizable under [Window.restrict], and a minimized
 // counterexample must not be linearizable.
 func TestCoreHasNoOrderAndOthersHave(t *testing.T) {
-	orders, cores, smaller := 0, 0, 0
+	orders := 0
+	cores := 0
+	smaller := 0
 	for seed := range deeptest.Of[uint64](1500, 6000) {
 		random := rand.New(rand.NewPCG(seed, 2))
 		operations := oracle.Generate(random, 4+random.IntN(20), 1+random.IntN(4), oracle.AllActions)

@@ -47,10 +47,12 @@ func TestMergedValuesAgreeWithTheDefinition(t *testing.T) {
 
 // TestConcurrentAppendsStayTractable has a read that shows the last of 12! orders.
 func TestConcurrentAppendsStayTractable(t *testing.T) {
-	h, value := History{Model: keymodel.Standard, Label: label}, ""
+	h := History{Model: keymodel.Standard, Label: label}
+	value := ""
 	for i := range uint64(12) {
 		o := record.Operation{Action: record.Append, Value: fmt.Sprintf("<%d>", i), Outcome: ok}
-		h.Requests, value = append(h.Requests, from(uint32(i+1), i+1, 100+i, o)), o.Value+value
+		h.Requests = append(h.Requests, from(uint32(i+1), i+1, 100+i, o))
+		value = o.Value + value
 	}
 	h.Requests = append(h.Requests, from(1, 200, 201, get(value)))
 	if first, isDecided := h.FirstFailure(); first != nil || !isDecided {

@@ -20,7 +20,8 @@ func TestDowntime(t *testing.T) {
 		r.Outcome = record.OK
 		return r
 	}
-	crash, leads := at(110, newRecord(record.Crashed, 1, 0)), at(300, newRecord(record.BecameLeader, 2, 2))
+	crash := at(110, newRecord(record.Crashed, 1, 0))
+	leads := at(300, newRecord(record.BecameLeader, 2, 2))
 	for _, test := range []struct {
 		name    string
 		records []record.Record

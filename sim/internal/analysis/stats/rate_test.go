@@ -93,7 +93,8 @@ func TestIntervalIsTheLeastSuch(t *testing.T) {
 		runs := rapid.Uint64Range(1, 1<<40).Draw(t, "runs")
 		failed := rapid.Uint64Range(1, runs).Draw(t, "failed")
 		lowText, highText := interval(failed, runs)
-		low, high := bigFloat(lowText), bigFloat(highText)
+		low := bigFloat(lowText)
+		high := bigFloat(highText)
 		if distanceRatio(failed, runs, low, 1) < 1-1e-6 ||
 			high.Cmp(bigFloat("100")) < 0 && distanceRatio(failed, runs, high, -1) < 1-1e-6 {
 			t.Fatalf("%d of %d: %s to %s %% is too narrow", failed, runs, lowText, highText)
@@ -152,7 +153,8 @@ func bigFloat(text string) *big.Float {
 
 // allPass returns (1-rate)^runs, the probability that all runs pass, by repeated squaring.
 func allPass(rate *big.Float, runs uint64) *big.Float {
-	base, power := new(big.Float).Sub(bigFloat("1"), rate), bigFloat("1")
+	base := new(big.Float).Sub(bigFloat("1"), rate)
+	power := bigFloat("1")
 	for ; runs > 0; runs >>= 1 {
 		if runs&1 == 1 {
 			power.Mul(power, base)

@@ -133,7 +133,8 @@ func (w *clusterModel) canElect(stopped raft.ServerSet) bool {
 		return !stopped.Has(id) && s.fault == 0 && !s.stalls && !s.late
 	}
 	for i, s := range w.servers {
-		id, in := raft.ServerID(i+1), w.configurations[s.configuration]
+		id := raft.ServerID(i + 1)
+		in := w.configurations[s.configuration]
 		// Only n1 knows that the configurations are committed.
 		wasVoter := id != 1 && s.configuration > 0 && w.configurations[s.configuration-1].Electors().Has(id)
 		if !able(id) || !in.Electors().Has(id) && !s.leads && !wasVoter {

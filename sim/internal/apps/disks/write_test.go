@@ -15,7 +15,8 @@ import (
 )
 
 func exportOf(m server.Image) *Export {
-	m.Program, m.Dir = "SERVER", "/srv"
+	m.Program = "SERVER"
+	m.Dir = "/srv"
 	m.Files = append([]server.File{{Path: "/srv", Mode: fs.ModeDir}}, m.Files...)
 	return &Export{machines: []inspect.Machine{{ID: 1, Image: m}}}
 }

@@ -141,7 +141,8 @@ func matchingScope(s *scenario.Scenario, seed uint64) *Scope {
 			voters := r.Membership.Voters // the operator may repeat the request
 			scope.Changes = [...]raft.ServerSet{voters, voters, voters}
 		case r.Kind == record.Refused: // a rejected request needs room in the limits but uses none
-			scope.Commands, scope.Reads = scope.Commands+1, scope.Reads+1
+			scope.Commands++
+			scope.Reads++
 		case r.Kind == record.SnapshotTaken:
 			scope.Snapshots++
 		case r.Kind == record.BecameCandidate:
@@ -167,7 +168,8 @@ type runTracker struct {
 
 func newRunTracker(t *testing.T, s *scenario.Scenario, seed uint64, seen *[actionCount]int) *runTracker {
 	f := &runTracker{T: t, seen: seen, numbered: map[[3]uint64]uint32{}}
-	f.stepTable, f.mayCompute = newStepTable(matchingScope(s, seed), assumptions{NamesMatter: true}), true
+	f.stepTable = newStepTable(matchingScope(s, seed), assumptions{NamesMatter: true})
+	f.mayCompute = true
 	f.exact = true
 	f.now = f.first()
 	return f
@@ -199,7 +201,8 @@ func (f *runTracker) observe(r *record.Record) {
 	if r.Server == raft.None {
 		return
 	}
-	at, link := f.scope.position(r.Server), [3]uint64{uint64(r.Server), uint64(r.Peer), r.Number}
+	at := f.scope.position(r.Server)
+	link := [3]uint64{uint64(r.Server), uint64(r.Peer), r.Number}
 	a, isInput := actionOf(r)
 	m := move{Act: a, At: uint8(at)}
 	switch {
@@ -234,7 +237,8 @@ func (f *runTracker) observe(r *record.Record) {
 		case a == change:
 			m.To = uint8(bits.OnesCount8(f.now.Cluster.Happened[change]))
 		case a == crash:
-			f.unsent[at], f.writes[at] = nil, nil
+			f.unsent[at] = nil
+			f.writes[at] = nil
 		}
 		f.take(m)
 	}
@@ -287,8 +291,8 @@ func (f *runTracker) compare(at int, run *simulated.Server) {
 	if n, isNative := explored.state.core.(*node); isNative {
 		native = n.raft
 	}
-	got, want := describe(explored.state.protocolView.View, explored.state.Entry, native),
-		describe(run.View(), run.Entry, run.Node())
+	got := describe(explored.state.protocolView.View, explored.state.Entry, native)
+	want := describe(run.View(), run.Entry, run.Node())
 	if got != want {
 		f.Fatalf("%s: %v in the search:\n%s\nin the run:\n%s", f.where, run.ID(), got, want)
 	}

@@ -16,7 +16,8 @@ import (
 
 // clustersOf returns the keys of the clusters that a search finds, under every renaming.
 func clustersOf(scope Scope, a assumptions) map[string]bool {
-	s, found := newSearch(&scope, a), map[string]bool{}
+	s := newSearch(&scope, a)
+	found := map[string]bool{}
 	for more := true; more; more = s.advance(sequentially) {
 		for i := range s.shards {
 			for c := range s.shards[i].maximal {
@@ -50,7 +51,9 @@ func allClusters(scope Scope) map[string]bool {
 		cluster  cluster
 		messages string
 	}
-	s, found, visited := newSearch(&scope, assumptions{NamesMatter: true}), map[string]bool{}, map[stateKey]bool{}
+	s := newSearch(&scope, assumptions{NamesMatter: true})
+	found := map[string]bool{}
+	visited := map[stateKey]bool{}
 	cleared := 0 // number of steps whose isDead has been cleared
 	e := explorer{stepTable: s.stepTable, mayCompute: true}
 	stack := []state{s.first()}
@@ -189,7 +192,8 @@ func TestTransfersAreExplored(t *testing.T) {
 	s := newSearch(&Scope{Servers: 3, Terms: 2, Transfers: 1}, assumptions{})
 	for s.advance(sequentially) && s.depth < 9 {
 	}
-	pairs, aborts := map[[2]raft.ServerID]bool{}, 0
+	pairs := map[[2]raft.ServerID]bool{}
+	aborts := 0
 	for _, step := range s.taken {
 		if step.Act == transferTimeout && step.isMove {
 			aborts++

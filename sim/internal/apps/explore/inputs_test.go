@@ -63,7 +63,9 @@ func TestSearchOfAnOlderModel(t *testing.T) {
 // TestUnreadableSearch checks that a truncated file is rejected, and that a file in the earlier
 // encoding is attributed to another binary.
 func TestUnreadableSearch(t *testing.T) {
-	scope, saved, calls := Scope{Servers: 2, Terms: 1, Commands: 1}, new(strings.Builder), 0
+	scope := Scope{Servers: 2, Terms: 1, Commands: 1}
+	saved := new(strings.Builder)
+	calls := 0
 	Explore(scope, Options{
 		Continue: func() bool { calls++; return calls < 4 },
 		Save:     func(write func(io.Writer) error) error { return write(saved) },

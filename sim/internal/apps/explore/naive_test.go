@@ -69,7 +69,8 @@ func (s *naiveServer) step(in raft.Input) {
 func (n *naiveSearch) replay(id raft.ServerID, history []naiveEvent) (result naiveStep) {
 	s := &naiveServer{history: history}
 	start := func() {
-		s.node, s.beats = raft.Node{}, false
+		s.node = raft.Node{}
+		s.beats = false
 		s.node.Init(id, n.founders(), n.options(), new(raft.Output))
 	}
 	start()
@@ -108,7 +109,8 @@ func indexOf[T any](indexes map[string]int, all *[]T, value T, memory ...any) in
 
 func (n *naiveSearch) successors(from naiveState) (all []naiveState) {
 	try := func(at int, e naiveEvent) {
-		key, server := [3]int{from.servers[at], int(e.action), e.number}, n.servers[from.servers[at]]
+		key := [3]int{from.servers[at], int(e.action), e.number}
+		server := n.servers[from.servers[at]]
 		if _, ok := n.steps[key]; !ok {
 			n.steps[key] = n.replay(server.node.ID(), append(slices.Clip(server.history), e))
 		}
@@ -145,7 +147,8 @@ func (n *naiveSearch) successors(from naiveState) (all []naiveState) {
 // isDurable reports whether a majority of the disks holds every entry that a server has committed.
 func (n *naiveSearch) isDurable(state naiveState) bool {
 	for _, i := range state.servers {
-		committed, holders := n.servers[i].disk.Entries[:n.servers[i].node.CommitIndex()], 0
+		committed := n.servers[i].disk.Entries[:n.servers[i].node.CommitIndex()]
+		holders := 0
 		for _, j := range state.servers {
 			if log := n.servers[j].disk.Entries; slices.Equal(log[:min(len(log), len(committed))], committed) {
 				holders++
@@ -164,7 +167,8 @@ func (n *naiveSearch) run() (views map[string]bool, depth int) {
 	for i := range n.Servers {
 		first.servers = append(first.servers, n.replay(raft.ServerID(i+1), nil).server)
 	}
-	views, seen := map[string]bool{}, map[string]bool{}
+	views = map[string]bool{}
+	seen := map[string]bool{}
 	for level := []naiveState{first}; len(level) > 0; depth++ {
 		var next []naiveState
 		for _, state := range level {
@@ -193,7 +197,8 @@ func appendView(b []byte, v guest.View, log []raft.Entry) []byte {
 
 // exploredViews returns the views of the clusters that the model checker covers.
 func exploredViews(scope Scope, a assumptions) map[string]bool {
-	s, views := newSearch(&scope, a), map[string]bool{}
+	s := newSearch(&scope, a)
+	views := map[string]bool{}
 	s.run(&Options{Parallel: sequentially}, new(Result))
 	if s.refuted != "" {
 		return exploredViews(scope, s.assumptions)

@@ -49,7 +49,8 @@ func compareRuns(t *testing.T, scope *Scope, states uint64, samples int) {
 		t.Fatalf("%+v after %v", violation, events)
 	}
 	l := lab.Lab{Unread: lab.Unread{Hash: true, Marks: true}}
-	seen, each := 0, 1+int(s.states())/samples
+	seen := 0
+	each := 1 + int(s.states())/samples
 	for i := range s.shards {
 		for j := range s.shards[i].states {
 			if seen++; seen%each == 0 {
@@ -73,7 +74,8 @@ func compareRun(t *testing.T, l *lab.Lab, scope *Scope, events []event) {
 		t.Fatalf("%v\n%s", err, text)
 	}
 	run.Cluster.ByHand.MayEnd = false
-	got, want := map[record.Kind][]string{}, map[record.Kind][]string{}
+	got := map[record.Kind][]string{}
+	want := map[record.Kind][]string{}
 	note := func(in map[record.Kind][]string, kind record.Kind, values ...any) {
 		if entry := fmt.Sprintln(values...); kind == record.Sent || !slices.Contains(in[kind], entry) {
 			in[kind] = append(in[kind], entry)

@@ -41,14 +41,16 @@ func newGenerator(t *testing.T, settings ...string) *Generator {
 func example(g *Generator, seed int) drawn { return rapid.Custom(g.draw).Example(seed) }
 
 func TestEveryKeyAndVerbIsGenerated(t *testing.T) {
-	missing, used := schemakeys.All(), map[string]bool{}
+	missing := schemakeys.All()
+	used := map[string]bool{}
 	for name := range schemakeys.NotGenerated {
 		if !missing[name] {
 			t.Errorf("%s is excluded, but is not in the schema", name)
 		}
 	}
 	maps.DeleteFunc(missing, func(name string, _ bool) bool { return !schemakeys.IsGenerated(name) })
-	own, threaded := newGenerator(t), newGenerator(t, "protocol=threaded")
+	own := newGenerator(t)
+	threaded := newGenerator(t, "protocol=threaded")
 	for seed := 0; seed < 20_000 && len(missing) > 0; seed++ {
 		g := own
 		if missing["guest"] { // only an implementation with threads accepts these keys

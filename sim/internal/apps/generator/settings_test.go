@@ -71,7 +71,8 @@ func TestNothingOverridesASetting(t *testing.T) {
 
 // keysOf returns the values in a generated file. The key of an array of tables begins with "[[".
 func keysOf(text string) map[string]string {
-	keys, table := map[string]string{}, ""
+	keys := map[string]string{}
+	table := ""
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
 		if key, value, ok := strings.Cut(line, " = "); ok {
@@ -162,12 +163,14 @@ func TestSettingsBindRequestsAndFaults(t *testing.T) {
 			t.Errorf("add %s to bindings or to unconditional", name)
 		}
 	}
-	seeds, l := unusualSeeds(t), lab.Lab{Blind: true, Unread: lab.Unread{Hash: true, Marks: true}}
+	seeds := unusualSeeds(t)
+	l := lab.Lab{Blind: true, Unread: lab.Unread{Hash: true, Marks: true}}
 	for setting, holds := range bindings {
 		g := newGenerator(t, setting)
 		for _, seed := range seeds {
 			generated, text := g.template.Generate(space.Seeded(seed))
-			r, tail := run{Scenario: generated.Scenario}, record.NewTail(math.MaxInt)
+			r := run{Scenario: generated.Scenario}
+			tail := record.NewTail(math.MaxInt)
 			result := l.Run(r.Scenario, seed, func(next *record.Record) {
 				tail.Observe(next)
 				if next.Kind == record.FaultBegan {
@@ -187,7 +190,8 @@ func TestSettingsBindRequestsAndFaults(t *testing.T) {
 // unusualSeeds returns a few seeds for each key of a request or a fault, which generate that key if nothing is set.
 func unusualSeeds(t *testing.T) (seeds []uint64) {
 	const samples, samplesPerKey = 1000, 1
-	g, seen := newGenerator(t), map[string]int{}
+	g := newGenerator(t)
+	seen := map[string]int{}
 	for seed := range uint64(samples) {
 		_, text := g.template.Generate(space.Seeded(seed))
 		isNew := false
@@ -226,7 +230,9 @@ func TestLinearizableScenarios(t *testing.T) {
 		text := example(g, seed).text
 		return strings.Contains(text, `"stale"`) || strings.Contains(text, "force_new_cluster")
 	}
-	all, linearizable, stale := newGenerator(t), newGenerator(t), newGenerator(t, "raft.reads=stale")
+	all := newGenerator(t)
+	linearizable := newGenerator(t)
+	stale := newGenerator(t, "raft.reads=stale")
 	linearizable.Linearizable, stale.Linearizable = true, true
 	exempt := 0
 	for seed := range 400 {

@@ -11,7 +11,8 @@ func TestNotableCalls_KeepFaultsAndDropRepetitions(t *testing.T) {
 	request := func(method string, o record.Outcome) []call {
 		return []call{{Call: Call{Method: method}, result: &Request{Outcome: o}}}
 	}
-	write, get := request("Write", record.OK), request("Get", record.OK)
+	write := request("Write", record.OK)
+	get := request("Get", record.OK)
 	crash := []call{{Call: Call{Method: "Crash"}, isFault: true}}
 	note := []call{{Call: Call{Method: "c1: leads"}, isNote: true}}
 	span := func(from, to int) (all []int) {

@@ -98,7 +98,8 @@ func TestShrinkKeepsWhatABlackBoxNeeds(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", bug, err, file)
 		}
-		old, now := &s.Cluster, &small.Cluster
+		old := &s.Cluster
+		now := &small.Cluster
 		if !slices.Equal(now.Server.Settings, old.Server.Settings) || !slices.Equal(now.Server.Env, old.Server.Env) ||
 			now.Server.Heartbeat != 20*vtime.Millisecond || !strings.Contains(string(file), "election_timeout") {
 			t.Errorf("%s: the case lost a setting:\n%s", bug, file)

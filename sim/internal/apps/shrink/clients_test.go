@@ -29,7 +29,8 @@ workload = {retry = "50ms", sessions = false, requests_per_client = 20, mix = {a
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, r := &read.Cluster, new(lab.Lab).Run(read, 7, nil)
+	c := &read.Cluster
+	r := new(lab.Lab).Run(read, 7, nil)
 	if r.Violation == nil || r.Violation.Check != check.Sessions || len(c.Faults) > 1 || c.Requests() > 2 {
 		t.Errorf("violation %+v of the case\n%s", r.Violation, read.Short())
 	}

@@ -69,7 +69,8 @@ workload.script = [
 	if err != nil {
 		t.Fatal(err)
 	}
-	small, r := &read.Cluster, new(lab.Lab).Run(read.Scenario, c.Seed, nil)
+	small := &read.Cluster
+	r := new(lab.Lab).Run(read.Scenario, c.Seed, nil)
 	if !slices.EqualFunc(small.Client.Script, s.Cluster.Client.Script, isSameRequest) || small.Clients != 2 ||
 		len(small.Faults) != 1 || small.Faults[0].Do != record.Crash || read.Saved.Failure != scenario.FailureUnmet {
 		t.Errorf("got the case\n%s", file)

@@ -32,12 +32,14 @@ func TestACaseFailsUntilItsBugIsFixed(t *testing.T) {
 		for _, events := range []uint64{1, 30_000, 100_000, 300_000, DefaultEvents} {
 			c, _ := Shrink(parsed(t, staleReads+settle), 2, Options{Events: events})
 			text := string(c.TOML("a test", 100))
-			s, fixed := parsed(t, text), parsed(t, strings.Replace(text, `"stale"`, `"log"`, 1))
+			s := parsed(t, text)
+			fixed := parsed(t, strings.Replace(text, `"stale"`, `"log"`, 1))
 			for seed := range uint64(20) {
 				if s.Seed != nil {
 					seed = *s.Seed
 				}
-				with, without := new(lab.Lab).Run(s, seed, nil), new(lab.Lab).Run(fixed, seed, nil)
+				with := new(lab.Lab).Run(s, seed, nil)
+				without := new(lab.Lab).Run(fixed, seed, nil)
 				if with.Status != lab.Violated || without.Status != lab.Pass {
 					t.Fatalf("seed %d: %v with the bug, %v without it:\n%s", seed, with.Status, without.Status, text)
 				}
@@ -54,9 +56,13 @@ func TestACaseIsItsFile(t *testing.T) {
 	s := parsed(t, strings.Replace(staleReads, `think_time = "50ms"`, "arrivals.rate = 50", 1))
 	c, _ := Shrink(s, 2, Options{Events: 1})
 	h := newShrinker(s, Options{Events: DefaultEvents})
-	h.first, h.best, h.seeds, h.seedEvents = c, c, 10, DefaultEvents
+	h.first = c
+	h.best = c
+	h.seeds = 10
+	h.seedEvents = DefaultEvents
 	h.fewerClients()
-	got, read := h.best.Scenario, parsed(t, string(h.best.TOML("a test", 100)))
+	got := h.best.Scenario
+	read := parsed(t, string(h.best.TOML("a test", 100)))
 	if got.Cluster.Clients >= 3 || h.lab.Run(got, 1, nil).Hash != h.lab.Run(read, 1, nil).Hash {
 		t.Errorf("want fewer clients, and the same run from the file:\n%s", got.Short())
 	}

@@ -70,7 +70,8 @@ func (g *racy) Step(in *raft.Input, out *raft.Output) {
 	if next.Type == raft.Propose {
 		g.requests++
 		g.answers = []guest.Answer{{Request: g.requests, Proposed: out.Proposed, Refusal: out.Refusal}}
-		out.Proposed, out.Refusal = raft.LogState{}, 0
+		out.Proposed = raft.LogState{}
+		out.Refusal = 0
 	}
 	g.statement = 0
 	g.waiting = slices.DeleteFunc(g.waiting[1:], func(in raft.Input) bool {
@@ -81,7 +82,8 @@ func (g *racy) Step(in *raft.Input, out *raft.Output) {
 func (g *racy) enqueue(in raft.Input) {
 	if in.Message != nil {
 		m := *in.Message
-		m.Entries, in.Message = slices.Clone(m.Entries), &m
+		m.Entries = slices.Clone(m.Entries)
+		in.Message = &m
 		if g.exposed && g.now < g.until && m.Type == raft.AppendEntries && m.Term > g.View().CurrentTerm {
 			g.blocked = true
 			if !g.deadlocks {

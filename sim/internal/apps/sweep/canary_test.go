@@ -98,7 +98,9 @@ func TestASilentJudgeIsNamed(t *testing.T) {
 func TestWhatACanaryIsWorth(t *testing.T) {
 	// The "finished" check reports unanswered requests only if the network never heals.
 	calm := "settle = \"off\"\n" + calm
-	detected, missed, none := []string{"finished"}, []string{"durability"}, []string{}
+	detected := []string{"finished"}
+	missed := []string{"durability"}
+	none := []string{}
 	for _, test := range []struct {
 		silent, checks []string
 		scenario       string
@@ -113,7 +115,8 @@ func TestWhatACanaryIsWorth(t *testing.T) {
 			want: lab.Violated},
 	} {
 		p := planOf(t, "1-3", 0)
-		p.Canary.Checks, p.Canary.Missed = test.checks, test.silent
+		p.Canary.Checks = test.checks
+		p.Canary.Missed = test.silent
 		p.Subjects = []Subject{subject(t, "one", test.scenario)}
 		r := New(p)
 		file := append(header(&p), inOrder(t, &p, sweepAll(t, r, 2))...)

@@ -18,7 +18,8 @@ func TestHealthyRunsDoNotHideStuckOnes(t *testing.T) {
 }
 
 func TestWhichRunsAreRepeated(t *testing.T) {
-	r, s := &Report{TextOnly: true}, subject(t, "plain", "")
+	r := &Report{TextOnly: true}
+	s := subject(t, "plain", "")
 	if r.needsRerun(&s, &Line{Reasons: []string{reasonStuck}}) {
 		t.Error("a hang in raft/ is repeated")
 	}

@@ -142,7 +142,8 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 	p.Subjects[0].Scenario.ChecksOff = []string{"read_current"}
 	lines := referenceLines(&p)
 	h := &p.Subjects[0]
-	h.Off, h.Sometimes = []string{"sorcery", "read_current"}, []string{"new_mark", "paused"}
+	h.Off = []string{"sorcery", "read_current"}
+	h.Sometimes = []string{"new_mark", "paused"}
 	h.Text += "[sorcery]\nspells = 7\n"
 	h.Hash = campaign.HashOf(h.Text)
 	lines[0] = header(&p)

@@ -44,7 +44,8 @@ func reword(l *Line) {
 	for i := range l.Unmet {
 		l.Unmet[i] = message
 	}
-	l.Expected, l.Undecided = message, message
+	l.Expected = message
+	l.Undecided = message
 	if l.Violation != nil {
 		l.Violation.Message = message
 	}
@@ -55,7 +56,8 @@ func removeReasons(l *Line) {
 	if l.Status == lab.Unmet {
 		l.Unmet = []string{l.Expected + ": the observed value"}
 	}
-	l.Reasons, l.Expected = nil, ""
+	l.Reasons = nil
+	l.Expected = ""
 }
 
 // mixedPlan returns a plan that contains only the mixed scenario.
@@ -76,7 +78,8 @@ var mixedReasons = map[lab.Status][]string{
 func failingPairs(t *testing.T) (first, second string, groups []string) {
 	t.Helper()
 	const seedsMax = 1000
-	s, seeds := parse(t, "mixed", mixed), map[lab.Status][]uint64{}
+	s := parse(t, "mixed", mixed)
+	seeds := map[lab.Status][]uint64{}
 	var order []lab.Status
 	var halves [2][]string
 	for seed := uint64(1); len(halves[1]) < len(mixedReasons); seed++ {
@@ -123,7 +126,8 @@ func TestDifferentReasonsAreDifferentGroups(t *testing.T) {
 	var lines []Line
 	for i, reasons := range [][]string{{"a"}, {"b"}, {"a", "b"}, {"a"}} {
 		l := lineWithStatus(uint64(i+1), lab.Unmet)
-		l.Reasons, l.Expected = reasons, "the same description"
+		l.Reasons = reasons
+		l.Expected = "the same description"
 		lines = append(lines, l)
 	}
 	want := []string{"unmet[1 4]", "unmet[2]", "unmet[3]"}
@@ -211,11 +215,13 @@ func TestGroupsHaveUniqueNames(t *testing.T) {
 	lines[7].EventsNeeded = 1000
 	r := reportOf(t, 0, mixed, lines...)
 	p := &r.scenarios[0]
-	headings, cases := map[string]bool{}, map[string]bool{}
+	headings := map[string]bool{}
+	cases := map[string]bool{}
 	suite := r.junitSuite(p, TextOptions{Width: text.Width})
 	for i, g := range p.groups.sorted() {
 		heading, _, _ := strings.Cut(section(func(w *textWriter) { w.group(p, g) }), "\n  seeds")
-		headings[heading], cases[suite.Cases[i].Name] = true, true
+		headings[heading] = true
+		cases[suite.Cases[i].Name] = true
 		golden.Printf(t, "%s\n\t%s", heading, suite.Cases[i].Name)
 	}
 	if len(headings) != len(lines) || len(cases) != len(lines) {

@@ -14,7 +14,8 @@ func TestPassingReportIsShort(t *testing.T) {
 		runs = append(runs, lineWithStatus(seed+1, lab.Pass))
 	}
 	r := reportOf(t, 0, calm, runs...)
-	short, verbose := render(t, r, TextOptions{}), render(t, r, TextOptions{Verbose: true})
+	short := render(t, r, TextOptions{})
+	verbose := render(t, r, TextOptions{Verbose: true})
 	if lines := strings.Split(strings.TrimSpace(short), "\n"); !strings.HasPrefix(lines[len(lines)-1], "PASS:") {
 		t.Errorf("the report does not end with the verdict:\n%s", short)
 	}

@@ -177,7 +177,8 @@ func TestExpectedViolationIsListed(t *testing.T) {
 // TestAllThatIsViolated checks that a group lists every check that its runs violate, not only the
 // first.
 func TestAllThatIsViolated(t *testing.T) {
-	first, second := failing(1, 5, "finished", "finished"), failing(2, 9, "finished", "finished")
+	first := failing(1, 5, "finished", "finished")
+	second := failing(2, 9, "finished", "finished")
 	first.Violated = []string{"finished"}
 	second.Violated = []string{"finished", "linearizability"}
 	for _, r := range []*Report{reportOf(t, 0, calm, first), reportOf(t, 0, calm, first, second)} {
@@ -280,7 +281,8 @@ func TestSituations(t *testing.T) {
 			never = append(never, m.String())
 		}
 	}
-	asked, short := oneLine(TextOptions{Marks: true}), oneLine(TextOptions{})
+	asked := oneLine(TextOptions{Marks: true})
+	short := oneLine(TextOptions{})
 	if !containsAll(asked, " split_vote 1 3 17 ", strings.Join(never, " ")) {
 		t.Errorf("the report does not list the marks:\n%s", asked)
 	}

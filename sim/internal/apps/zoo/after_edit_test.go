@@ -103,7 +103,8 @@ func TestAfterAnEdit_EachRowFindsItsBugs(t *testing.T) {
 
 func TestAfterAnEdit_EachRowProvesTheCorrectCode(t *testing.T) {
 	deeptest.Only(t, "it completes a search for each row")
-	rows, searched := afterAnEdit(t), map[string]bool{}
+	rows := afterAnEdit(t)
+	searched := map[string]bool{}
 	for _, b := range editBugs {
 		flags := b.flags(t, rows)
 		if scope := strings.Join(flags, " "); !searched[scope] {

@@ -82,7 +82,8 @@ func TestEachBugIsOneFailure(t *testing.T) {
 		invariant(`if n.membership.IsJoint() { return fmt.Errorf("a %v uses %v", n.role, n.membership) }`),
 		insertAfter("raft/append.go", "\tn.log.truncate(index)", "assert(index < 6)"),
 	}
-	before, after := builtAlone(t, slices.Concat(remaining, fixed)...), builtAlone(t, remaining...)
+	before := builtAlone(t, slices.Concat(remaining, fixed)...)
+	after := builtAlone(t, remaining...)
 	runs := before.shortestRuns(t)
 	if len(runs) != 4 {
 		t.Fatalf("got %d groups, want 4: %+v", len(runs), runs)
@@ -90,7 +91,8 @@ func TestEachBugIsOneFailure(t *testing.T) {
 	for _, run := range runs {
 		isFixed := regexp.MustCompile(`uses|truncateAfter`).MatchString(run.Violation.Identity)
 		dir := t.TempDir()
-		saved, shrunk := filepath.Join(dir, "run"), filepath.Join(dir, "case.toml")
+		saved := filepath.Join(dir, "run")
+		shrunk := filepath.Join(dir, "case.toml")
 		before.output(t, 1, "stress@"+run.Seed, "-q", "-out", saved)
 		before.output(t, 0, "shrink", saved, "-q", "-events", "20000", "-o", shrunk)
 		if got := before.failingRun(t, "run", shrunk); got.Violation != run.Violation {

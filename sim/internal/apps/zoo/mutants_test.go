@@ -124,7 +124,8 @@ func (b *mutator) text() string {
 		order[i] = i
 	}
 	slices.SortFunc(order, func(i, j int) int {
-		x, y := &b.edits[i], &b.edits[j]
+		x := &b.edits[i]
+		y := &b.edits[j]
 		switch {
 		case x.at != y.at:
 			return cmp.Compare(x.at, y.at)

@@ -49,7 +49,9 @@ func TestProofs(t *testing.T) {
 		t.Fatal(err)
 	}
 	model := fmt.Sprint(explore.ModelVersion, "/")
-	sources, programs, tried := model+hashOfRaft(t), map[string]Program{}, 0
+	sources := model + hashOfRaft(t)
+	programs := map[string]Program{}
+	tried := 0
 	updated := proofLine.ReplaceAllStringFunc(string(page), func(text string) string {
 		line := proofLine.FindStringSubmatch(text)
 		if !strings.HasPrefix(line[5], model) && !golden.Rebaseline() {
@@ -159,7 +161,8 @@ var (
 func (p Program) explore(t *testing.T, dir, recorded string, arguments ...string) exploration {
 	c := p.command(t.Context(), append([]string{"explore", "-q"}, arguments...)...)
 	var stderr strings.Builder
-	c.Dir, c.Stderr = dir, &stderr
+	c.Dir = dir
+	c.Stderr = &stderr
 	output, err := c.Output()
 	if c.ProcessState == nil {
 		t.Fatal(err)

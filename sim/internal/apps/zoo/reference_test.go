@@ -45,7 +45,8 @@ func TestReference(t *testing.T) {
 
 // add appends b's row to the table of harmful or harmless bugs.
 func (p *referencePage) add(b *Bug, power *Results) {
-	own, inStress := power.progress(b.Name, Own), power.progress(b.Name, Stress)
+	own := power.progress(b.Name, Own)
+	inStress := power.progress(b.Name, Stress)
 	cells := []string{b.link(), b.About, checkCell(&own), own.medianText(Named)}
 	if b.Harmless != "" {
 		p.Harmless = append(p.Harmless, strings.Join(append(cells, stressCell(&inStress), b.Harmless), " | "))
@@ -87,7 +88,8 @@ func stressCell(f *Finding) string {
 // If the search found no such violation, the cell links to a saved scenario that shows one, if
 // there is any.
 func propertyCell(own *Finding) string {
-	cell, file := own.medianText(Properties), theoremsDir+"/"+own.Bug+extension
+	cell := own.medianText(Properties)
+	file := theoremsDir + "/" + own.Bug + extension
 	if _, err := os.Stat(filepath.Join(root, Dir, file)); err != nil || own.Detected[Properties] > 0 {
 		return cell
 	}
@@ -185,7 +187,8 @@ func readPage(t *testing.T, name string) string {
 // TestStressRate checks the manual's detection rates of stress against the stored measurements.
 func TestStressRate(t *testing.T) {
 	bugs, power := loadZoo(t)
-	page, reasons := readPage(t, "sim/docs/validation.md"), readPage(t, "sim/internal/apps/zoo/testdata/bugs.tmpl")
+	page := readPage(t, "sim/docs/validation.md")
+	reasons := readPage(t, "sim/internal/apps/zoo/testdata/bugs.tmpl")
 	reasons, _, _ = strings.Cut(reasons, "[From the outside]")
 	detected, total := 0, 0
 	for _, b := range bugs {

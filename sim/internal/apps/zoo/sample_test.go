@@ -49,7 +49,8 @@ func stressRuns(t *testing.T) (runs []*baselineRun) {
 func (h *mutationRun) summary(numbers []int) string {
 	var survived, stopped []string
 	for _, number := range slices.Sorted(slices.Values(numbers)) {
-		m, result := &h.mutants[number-1], h.result(number)
+		m := &h.mutants[number-1]
+		result := h.result(number)
 		entry := fmt.Sprintf("%s:%d, in %s\n\tline:   %s\n\tchange: %s\n\tresult: %s\n",
 			m.file, m.line, m.within, m.text, strings.Join(strings.Fields(m.change), " "), result)
 		switch {

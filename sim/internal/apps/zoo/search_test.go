@@ -125,7 +125,8 @@ func TestAHuntInVain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := Bug{Name: "bug", Judges: []string{"vote_once"}, Scenario: "hunts/calm.toml"}
-			p, h := fakeProgram(t, c.verdicts...), b.search(1, uint64(len(c.verdicts)))
+			p := fakeProgram(t, c.verdicts...)
+			h := b.search(1, uint64(len(c.verdicts)))
 			var trail Progress
 			if err := p.Search(t.Context(), &h, &trail); err != nil || len(trail.Inconclusive) != len(c.want) {
 				t.Fatalf("the odd runs are %q, %v; want %d", trail.Inconclusive, err, len(c.want))

@@ -71,7 +71,8 @@ func binomial(catches, n uint64, rate float64) float64 {
 	if catches > n {
 		return 0
 	}
-	k, all := float64(catches), float64(n)
+	k := float64(catches)
+	all := float64(n)
 	logFactorial := func(x float64) float64 { y, _ := math.Lgamma(x + 1); return y }
 	return math.Exp(logFactorial(all) - logFactorial(k) - logFactorial(all-k) +
 		k*math.Log(rate) + (all-k)*math.Log1p(-rate))

@@ -32,7 +32,8 @@ func TestFromSweepToCase(t *testing.T) {
 		t.Run(bugs[i].Name, func(t *testing.T) {
 			t.Parallel()
 			const seeds = 2000
-			p, from := built(t, &bugs[i]), first+uint64(n)*seeds
+			p := built(t, &bugs[i])
+			from := first + uint64(n)*seeds
 			found := p.violations(t, "stress", "-max-failures", "1", "-seeds", fmt.Sprint(from, "-", from+seeds-1))
 			if len(found) == 0 {
 				t.Skip("stress does not find the bug")

@@ -29,7 +29,8 @@ func e() func() { return nil }`)
 		f.Add(string(data))
 	}
 	f.Fuzz(func(t *testing.T, source string) {
-		got, positions := splitFunctions(source), token.NewFileSet()
+		got := splitFunctions(source)
+		positions := token.NewFileSet()
 		file, err := parser.ParseFile(positions, "", source, parser.SkipObjectResolution)
 		if err != nil {
 			return
@@ -38,7 +39,8 @@ func e() func() { return nil }`)
 		for _, d := range file.Decls {
 			if function, ok := d.(*ast.FuncDecl); ok && function.Body != nil {
 				offset := positions.File(d.Pos()).Offset
-				begin, end := offset(function.Body.Pos()), offset(function.Body.End())
+				begin := offset(function.Body.Pos())
+				end := offset(function.Body.End())
 				want = append(want, funcBody{source[begin:end], begin, function.Type.Results != nil})
 			}
 		}

@@ -318,7 +318,8 @@ func runBaseline(t *testing.T, runs []*baselineRun) {
 		clear(mutation.Differs[:])
 		mutation.Left = 0
 		r := l.Run(c.scenario, c.seed, nil)
-		c.differs, c.choices = mutation.Differs, -mutation.Left
+		c.differs = mutation.Differs
+		c.choices = -mutation.Left
 		c.baseline = summaryOf(&r)
 		if r.Status != lab.Pass {
 			t.Fatalf("%s with seed %d: the correct code is %s", c.scenario.Name, c.seed, r.Status)
@@ -338,7 +339,9 @@ func summaryOf(r *lab.Result) runSummary {
 }
 
 func (r *runSummary) add(other runSummary) {
-	r.events, r.messages, r.answered = r.events+other.events, r.messages+other.messages, r.answered+other.answered
+	r.events += other.events
+	r.messages += other.messages
+	r.answered += other.answered
 }
 
 // These constants limit the testing of one mutant. Only the runs that the mutant affects are
@@ -413,7 +416,8 @@ func tryMutant(runs []*baselineRun, number int, beginRun func()) string {
 // run repeats the run with the given mutant. panicText is not empty if the simulator itself
 // panicked.
 func (c *baselineRun) run(l *lab.Lab, number int) (r lab.Result, panicText string) {
-	mutation.Chosen, mutation.Left = number, 1_000_000+20*c.choices
+	mutation.Chosen = number
+	mutation.Left = 1_000_000 + 20*c.choices
 	defer func() {
 		mutation.Chosen = 0
 		if value := recover(); value != nil {

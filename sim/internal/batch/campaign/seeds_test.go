@@ -161,7 +161,8 @@ func TestSeeds_WithoutComplementsSelect(t *testing.T) {
 				out = append(out, i)
 			}
 		}
-		got, want := seeds.Without(in), seeds.Select(out)
+		got := seeds.Without(in)
+		want := seeds.Select(out)
 		if got.String() != want.String() || got.Count() != want.Count() {
 			t.Errorf("without the indexes %v: got %v, want %v", in, got, want)
 		}

@@ -79,7 +79,8 @@ func (s *source) compare(t *testing.T, where, of string, value any) {
 		}
 	}
 	for name, value := range value.(map[string]any) {
-		f, where := kinds[name], where+"."+name
+		f := kinds[name]
+		where := where + "." + name
 		if list, ok := value.([]any); ok && len(list) > 0 {
 			value, f.kind = list[0], strings.TrimSuffix(f.kind, "s")
 		}

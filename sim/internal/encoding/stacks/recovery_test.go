@@ -47,7 +47,8 @@ func TestRecovery_IsBug(t *testing.T) {
 }
 
 func TestRecovery_IsExplicit(t *testing.T) {
-	deferred, own := Frame{"main.put.func1", "kv/main.go", 1}, Frame{"main.put", "kv/main.go", 2}
+	deferred := Frame{"main.put.func1", "kv/main.go", 1}
+	own := Frame{"main.put", "kv/main.go", 2}
 	gopanic := Frame{"runtime.gopanic", "runtime/panic.go", 1}
 	explicit := Recovery{Frames: []Frame{deferred, gopanic, own}}
 	accident := Recovery{Frames: []Frame{deferred, gopanic, {"runtime.panicmem", "runtime/panic.go", 2}, own}}

@@ -53,7 +53,8 @@ func expectPlaces(t *testing.T, data []byte, n *Node) {
 		}
 	}
 	if n.Text != "" {
-		begin, end := n.Text[:1], n.Text[len(n.Text)-1:]
+		begin := n.Text[:1]
+		end := n.Text[len(n.Text)-1:]
 		_, quoted := n.Value.(string)
 		switch {
 		case !strings.HasPrefix(from(n.ValueAt), n.Text),

@@ -29,7 +29,8 @@ func TestIDsAreUnique(t *testing.T) {
 			if !ok {
 				continue
 			}
-			id, name := types.ExprString(call.Args[i]), types.ExprString(call.Args[i+1])
+			id := types.ExprString(call.Args[i])
+			name := types.ExprString(call.Args[i+1])
 			if id == "id" || name == "name" || name == "reason" {
 				continue // not a literal
 			}

@@ -31,7 +31,8 @@ func prepareFiles(t *testing.T, files map[string]string) (*report, map[string]st
 		t.Skip("cannot run the go command:", err)
 	}
 	t.Setenv("GOROOT", strings.TrimSpace(string(root)))
-	in, out := t.TempDir(), t.TempDir()
+	in := t.TempDir()
+	out := t.TempDir()
 	for name, text := range files {
 		name = filepath.Join(in, "src", name)
 		os.MkdirAll(filepath.Dir(name), 0o777)

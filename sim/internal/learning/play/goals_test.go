@@ -55,11 +55,15 @@ func (t trace) replay(visit func(fact, cluster)) cluster {
 		visit(f, c)
 		switch n := c[f.Server]; f.Kind {
 		case "started", "became_follower", "became_pre_candidate", "became_candidate", "became_leader":
-			n.role, n.term = f.Kind, f.Term
+			n.role = f.Kind
+			n.term = f.Term
 		case "restarted":
-			n.role, n.term, n.log = f.Kind, f.Term, map[int]fact{}
+			n.role = f.Kind
+			n.term = f.Term
+			n.log = map[int]fact{}
 		case "crashed", "panicked":
-			n.role, n.isPaused = "", false
+			n.role = ""
+			n.isPaused = false
 			if n.lies {
 				clear(n.log)
 			}
@@ -96,13 +100,16 @@ func (t trace) truncatesN2() bool {
 // keepsEntry2 reports whether a later leader commits entry 2 of term 1 without an entry of its own
 // term, and every server that has ever had that entry still has it.
 func (t trace) keepsEntry2() bool {
-	isCommitted, isEarly, holders := false, false, map[string]bool{}
+	isCommitted := false
+	isEarly := false
+	holders := map[string]bool{}
 	end := t.replay(func(f fact, c cluster) {
 		if f.Kind == "appended" && f.Index == 2 && f.EntryTerm == 1 {
 			holders[f.Server] = true
 		}
 		if n := c[f.Server]; f.Kind == "committed" && f.Index >= 2 && !isCommitted {
-			isCommitted, isEarly = true, n.log[2].EntryTerm == 1 && n.log[f.Index].EntryTerm < n.term
+			isCommitted = true
+			isEarly = n.log[2].EntryTerm == 1 && n.log[f.Index].EntryTerm < n.term
 		}
 	})
 	for name := range holders {
@@ -132,7 +139,9 @@ func (t trace) writes() (acknowledged trace) {
 
 // readsAreCurrent reports whether each read reflects the writes that were acknowledged before it began.
 func (t trace) readsAreCurrent() bool {
-	writes, latest, needs := t.writes(), 0, map[requestID]int{}
+	writes := t.writes()
+	latest := 0
+	needs := map[requestID]int{}
 	for _, f := range t {
 		switch id := (requestID{f.Client, f.Operation}); {
 		case f.Kind == "invoked" && f.Action == "get":

@@ -141,7 +141,8 @@ func enumerate(models []zoneModel) *big.Rat {
 	}
 	lost := new(big.Rat)
 	for set := range 1 << len(components) {
-		prob, up := one(), 0
+		prob := one()
+		up := 0
 		for i, down := range components {
 			if set>>i&1 == 0 {
 				down = minus(one(), down)
@@ -164,7 +165,8 @@ func enumerate(models []zoneModel) *big.Rat {
 // they make up 1% of server failures.
 func TestShared(t *testing.T) {
 	r := exampleRates(t, "never")
-	r.Shared, r.Failover = "1", 234*vtime.Millisecond
+	r.Shared = "1"
+	r.Failover = 234 * vtime.Millisecond
 	d := r.Of([]int{1, 1, 1})
 	if got := digits(d.Minutes[Shared], 2); got != "1.8" || d.largest() != Shared {
 		t.Errorf("%s minutes, and the largest part is %d", got, d.largest())

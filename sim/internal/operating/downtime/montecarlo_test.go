@@ -65,10 +65,13 @@ func (c trial) lossesPerYear(n int) float64 {
 			}
 		}
 		p := &parts[i]
-		now, p.isDown = next[i], !p.isDown
-		lasts, change := p.up, -1
+		now = next[i]
+		p.isDown = !p.isDown
+		lasts := p.up
+		change := -1
 		if p.isDown {
-			lasts, change = p.down, 1
+			lasts = p.down
+			change = 1
 		}
 		if !p.isFixed {
 			lasts *= random.ExpFloat64()

@@ -88,7 +88,8 @@ func reportOf(t *testing.T, rates Rates) *Report {
 func TestGracefulShutdown(t *testing.T) {
 	for graceful, want := range map[bool][2]string{false: {"86", "0"}, true: {"3.1", "157"}} {
 		rates := *exampleRates(t, "1week/5min")
-		rates.Failover, rates.Graceful = 10*vtime.Second, graceful
+		rates.Failover = 10 * vtime.Second
+		rates.Graceful = graceful
 		r := reportOf(t, rates)
 		if got := [2]string{formatShort(r.rows[0].Failovers), formatShort(r.rows[0].Transfers)}; got != want {
 			t.Errorf("graceful = %v: %v failovers and transfers per year, want %v", graceful, got, want)
@@ -104,7 +105,8 @@ func TestAdviceForImportedSystem(t *testing.T) {
 	rates := *exampleRates(t, "1week/5min")
 	rates.Failover = 10 * vtime.Second
 	r := reportOf(t, rates)
-	r.measured.Study.System, r.measured.Study.Setting = "Consul", "raft_multiplier"
+	r.measured.Study.System = "Consul"
+	r.measured.Study.Setting = "raft_multiplier"
 	if advice := r.advice(); !strings.Contains(advice, "raft_multiplier") || strings.Contains(advice, " lan") {
 		t.Errorf("the advice is %q, want it in terms of raft_multiplier", advice)
 	}

@@ -143,7 +143,8 @@ func BenchmarkMountedFiles(b *testing.B) {
 		return "-- compose.yaml --\n" + services(3, keys) + files
 	}
 	measure := func(n int) time.Duration {
-		text, start := input(n), sysinfo.CPUTime()
+		text := input(n)
+		start := sysinfo.CPUTime()
 		c, err := follow(text)
 		if err != nil {
 			b.Fatal(err)

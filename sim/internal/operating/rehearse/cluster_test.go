@@ -31,7 +31,8 @@ func TestClusterOf(t *testing.T) {
 		cluster := find(t, name, nil)
 		got := find(t, "default", ClusterOf(cluster))
 		isOther := func(s scenario.Setting) bool { return !isClusterKey(s.Path()) }
-		have, want := slices.DeleteFunc(got.Settings(), isOther), slices.DeleteFunc(cluster.Settings(), isOther)
+		have := slices.DeleteFunc(got.Settings(), isOther)
+		want := slices.DeleteFunc(cluster.Settings(), isOther)
 		if !slices.Equal(have, want) || len(got.Cluster.Faults) > 0 || got.Cluster.Nemesis != nil {
 			t.Errorf("%s: got\n%s", name, got.Short())
 		}

@@ -201,7 +201,8 @@ func TestAnswers(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			file := "num_nodes = " + test.nodes + "\nfault = [" + test.plan + "]"
 			r := rehearsed(t, file, "1", 2)
-			f, answer := findingOf(r, test.kind), r.Summary()
+			f := findingOf(r, test.kind)
+			answer := r.Summary()
 			if !test.ok(r, &f) || !strings.Contains(answer, f.remedy.advice) {
 				t.Errorf("%s\n%s\n%+v", file, answer, f)
 			}

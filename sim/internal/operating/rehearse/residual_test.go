@@ -64,7 +64,8 @@ func TestRecommendation_KeepsItsPromise(t *testing.T) {
 				t.Fatalf("the new plan still has an outage: %s", r.Summary())
 			}
 			// The times of the steps may differ slightly, and with them the random timeouts.
-			got, want := r.worst[worst].outage, promise.residual.outage
+			got := r.worst[worst].outage
+			want := promise.residual.outage
 			if tolerance := got/10 + 10*vtime.Millisecond; max(got-want, want-got) > tolerance {
 				t.Errorf("the new plan is unavailable for %v, but the recommendation promises %v", got, want)
 			}

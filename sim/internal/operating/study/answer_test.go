@@ -31,7 +31,8 @@ func fakeReport(t *testing.T, seeds string, cells ...[2]float64) (r *Report, pag
 		one.Measures[s.By.index()] = cells[cell][0]*1e6 + float64(seed%7*uint64(cell+1))*1e5
 		one.Measures[won.index()], one.Measures[without.index()] = cells[cell][1], math.NaN()
 		if cells[cell][0] == 0 {
-			one.Status, one.Failure = lab.Violated, "agreement: they differ"
+			one.Status = lab.Violated
+			one.Failure = "agreement: they differ"
 		}
 		return one
 	}
@@ -103,7 +104,8 @@ func TestTheSameAgain(t *testing.T) {
 		s.runCell = func(w *timelimit.Lab, cell int, seed uint64) run {
 			one := try(w, cell, seed)
 			if cell == 1 && seed == 7 {
-				one.Status, one.Failure = lab.Unmet, "an answer"
+				one.Status = lab.Unmet
+				one.Failure = "an answer"
 			}
 			return one
 		}
@@ -322,7 +324,8 @@ func TestUndecided_NamesOnlyPlausibleContenders(t *testing.T) {
 			}
 		}
 		r := finish(t, s)
-		isFar, got := factor > 2, r.Summary()
+		isFar := factor > 2
+		got := r.Summary()
 		if r.Status() != Undecided || strings.Contains(got, "too few seeds") != isFar ||
 			strings.Contains(got, " "+r.label(1)+" ") == isFar {
 			t.Errorf("a cell that is %v times as slow: got %s: %s", factor, r.Status(), got)

@@ -76,7 +76,8 @@ func TestCapacity_PeaksAndRises(t *testing.T) {
 		s.runCell = func(w *timelimit.Lab, cell int, seed uint64) run {
 			one := draw(w, cell, seed)
 			if c.throughput[cell] == 0 {
-				one.Status, one.Failure = lab.Unmet, "too slow"
+				one.Status = lab.Unmet
+				one.Failure = "too slow"
 			}
 			return one
 		}

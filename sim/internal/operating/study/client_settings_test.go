@@ -30,7 +30,9 @@ func TestBackoff_AgreesWithClosedForm(t *testing.T) {
 }
 
 func TestVariation_SeparatesClientsFromOtherSettings(t *testing.T) {
-	clients, others, both := variation{clients: true}, variation{others: true}, variation{true, true}
+	clients := variation{clients: true}
+	others := variation{others: true}
+	both := variation{true, true}
 	for _, test := range []struct {
 		name string
 		vary []string

@@ -43,7 +43,8 @@ func modelElection(up int, rng *rand.Rand) float64 {
 		next := slices.IndexFunc(servers, func(v voter) bool { return v == first })
 		slices.SortFunc(inFlight, func(a, b voteMessage) int { return cmp.Compare(a.arrives, b.arrives) })
 		if len(inFlight) == 0 || first.timeout < inFlight[0].arrives {
-			s, now := &servers[next], first.timeout
+			s := &servers[next]
+			now := first.timeout
 			*s = voter{term: s.term + 1, votedFor: next + 1, votes: 1, timeout: now + between(300, 600)}
 			for to := range servers {
 				if to != next {
@@ -79,10 +80,13 @@ func TestElectionsAcrossAContinent(t *testing.T) {
 	s := figures[i].run(t, seeds)
 	for cell := range s.Cells {
 		rng := rand.New(rand.NewPCG(1, uint64(cell)))
-		sum, squares, n := 0.0, 0.0, 50_000.0
+		sum := 0.0
+		squares := 0.0
+		n := 50_000.0
 		for range int(n) {
 			took := modelElection(4-cell, rng)
-			sum, squares = sum+took, squares+took*took
+			sum += took
+			squares += took * took
 		}
 		mean := sum / n
 		stdErr := math.Sqrt((squares/n - mean*mean) * (1/n + 1/float64(seeds)))

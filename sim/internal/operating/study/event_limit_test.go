@@ -12,7 +12,8 @@ import (
 
 func TestEventLimit_PreventsRecommendationUnlessClearlyWorse(t *testing.T) {
 	healthy := func(needed uint64) run { return run{Status: lab.Undecided, EventsNeeded: needed} }
-	stuck, violated := run{Status: lab.Undecided}, run{Status: lab.Violated}
+	stuck := run{Status: lab.Undecided}
+	violated := run{Status: lab.Violated}
 	for _, test := range []struct {
 		name, seeds string
 		by          string
@@ -42,7 +43,9 @@ func TestEventLimit_PreventsRecommendationUnlessClearlyWorse(t *testing.T) {
 		s.runCell = func(w *timelimit.Lab, cell int, seed uint64) run {
 			one := passing(w, cell, seed)
 			if failure, fails := test.failures[seed]; fails && cell == 1 {
-				one.Status, one.EventsNeeded, one.Failure = failure.Status, failure.EventsNeeded, "the reason"
+				one.Status = failure.Status
+				one.EventsNeeded = failure.EventsNeeded
+				one.Failure = "the reason"
 			}
 			return one
 		}

@@ -15,7 +15,8 @@ import (
 // as stale reads and other Raft groups. The second never has a leader.
 func TestOfLeaders(t *testing.T) {
 	three := lab.Result{Elections: 3, Numbers: metrics.Numbers{Leaderless: []vtime.Duration{90, 20, 30}, Stood: 5}}
-	three.Numbers.Stale, three.Groups = metrics.Stale{Reads: 2, P50: 1, Longest: 7}, &lab.Groups{Longest: 50}
+	three.Numbers.Stale = metrics.Stale{Reads: 2, P50: 1, Longest: 7}
+	three.Groups = &lab.Groups{Longest: 50}
 	none := lab.Result{Numbers: metrics.Numbers{Leaderless: []vtime.Duration{90}, Stood: 2}}
 	none.Groups = &lab.Groups{Longest: 90, Leaderless: 1}
 	for _, test := range []struct {

@@ -24,7 +24,8 @@ func studyOf(t *testing.T, name, by, seeds string, vary ...string) *Report {
 			t.Fatal(err)
 		}
 	}
-	p, err := Plan{Name: "test"}, error(nil)
+	p := Plan{Name: "test"}
+	err := error(nil)
 	for _, text := range vary {
 		a, err := ParseAxis(text)
 		must(err)
@@ -118,7 +119,8 @@ func TestCurves(t *testing.T) {
 		t.Fatalf("got %+v, want two curves, the second with timeouts", c)
 	}
 	for i, want := range []float64{50, 150, 200} {
-		p, cell := c.Curves[0].Points[i], []int{2, 4, 0}[i]
+		p := c.Curves[0].Points[i]
+		cell := []int{2, 4, 0}[i]
 		if math.Abs(float64(p.Throughput)/1000-want) > want/8 ||
 			math.Abs(float64(p.Latency)-r.mean(cell)) > 1 || p.IsFlawed || p.Load != r.Rows[cell].Values[0] {
 			t.Errorf("point %d is %+v, want %g ops/s and %gns", i, p, want, r.mean(cell))
@@ -146,7 +148,8 @@ func TestPublishedCapacity(t *testing.T) {
 		t.Fatal(err)
 	}
 	before, table, after := tableBelow(string(page), "sim study capacity")
-	shown, seeds := numbersIn(table), "1-3"
+	shown := numbersIn(table)
+	seeds := "1-3"
 	if golden.Rebaseline() {
 		seeds = "1-10" // as in the command above the table
 	}

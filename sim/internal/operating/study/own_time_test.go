@@ -35,7 +35,8 @@ func TestOwnTimeHidesTheBest(t *testing.T) {
 			one := run{Status: lab.Pass, Measures: make([]float64, len(allMetrics)), Requests: new(requests)}
 			one.Measures[s.By.index()], one.Measures[without.index()] = test.cells[cell][0]*1e6, test.cells[cell][1]*1e6
 			if test.cells[cell][0] == 0 {
-				one.Status, one.Failure = lab.Violated, "agreement: they differ"
+				one.Status = lab.Violated
+				one.Failure = "agreement: they differ"
 			}
 			return one
 		}

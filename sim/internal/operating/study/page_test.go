@@ -77,12 +77,14 @@ func TestPage_ComparesNextToTheComparedMetric(t *testing.T) {
 func TestPageHoldsAnyText(t *testing.T) {
 	const evil = "</style></svg><img src=x>\x1b[31m\xff"
 	page, _ := pageOf(t, func(s *Study) {
-		s.Name, s.Axes[0].Key = evil, evil
+		s.Name = evil
+		s.Axes[0].Key = evil
 		for i := range s.Cells {
 			s.Axes[0].Values[i] += evil
 			s.Cells[i].Values[0] += evil
 		}
-		s.Cells[1].Scenario, s.Cells[1].Invalid = nil, evil
+		s.Cells[1].Scenario = nil
+		s.Cells[1].Invalid = evil
 	})
 	if strings.Contains(page, "<img") || strings.Contains(page, "\x1b") || strings.Count(page, "</svg>") != 1 {
 		t.Errorf("a text is no text:\n%s", page)
@@ -137,7 +139,8 @@ func TestReasonFollowsTheTable(t *testing.T) {
 		s.runCell = func(w *timelimit.Lab, cell int, seed uint64) run {
 			one := try(w, cell, seed)
 			if cell == 0 { // the fastest
-				one.Status, one.Failure = lab.Unmet, "REASON"
+				one.Status = lab.Unmet
+				one.Failure = "REASON"
 			}
 			return one
 		}

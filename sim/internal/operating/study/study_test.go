@@ -28,7 +28,8 @@ func synthetic(t testing.TB, seeds string, cells int, draw func(cell int, common
 	}
 	s := New(p)
 	s.runCell = func(_ *timelimit.Lab, cell int, seed uint64) run {
-		common, own := rand.New(rand.NewPCG(seed, 0)), rand.New(rand.NewPCG(seed, uint64(cell+1)))
+		common := rand.New(rand.NewPCG(seed, 0))
+		own := rand.New(rand.NewPCG(seed, uint64(cell+1)))
 		values := make([]float64, len(allMetrics))
 		for i := range values {
 			values[i] = draw(cell, common, own)

@@ -310,7 +310,8 @@ func TestManyRequestsAreToldAsFewAre(t *testing.T) {
 	}
 	counted := 0
 	for _, row := range rows(t, many["latency"]) {
-		from, to := digits(t, row["invoked_s"]), digits(t, row["to_s"])
+		from := digits(t, row["invoked_s"])
+		to := digits(t, row["to_s"])
 		var took []int
 		for _, o := range history {
 			if at := int(o.InvokedAt / 1000); at >= from && at < to && outcomeOf(o.Outcome) == row["outcome"] {

@@ -132,7 +132,8 @@ func TestComparisonsAreDrawnWithin(t *testing.T) {
 		for _, s := range shapes[1:] {
 			switch {
 			case s.name == "rect":
-				x, y := s.number(t, "x"), s.number(t, "y")
+				x := s.number(t, "x")
+				y := s.number(t, "y")
 				inside(x, y)
 				inside(x+s.number(t, "width"), y+s.number(t, "height"))
 			case s.name == "text" && s.attributes["transform"] == "":
@@ -164,7 +165,8 @@ func corners(t *testing.T, path string) (all [][2]int) {
 		case 'V':
 			y = tenths(t, words[0])
 		}
-		all, path = append(all, [2]int{x, y}), path[end:]
+		all = append(all, [2]int{x, y})
+		path = path[end:]
 	}
 	return all
 }
@@ -189,7 +191,8 @@ func TestPointsAreAtTheirPlaces(t *testing.T) {
 				points = corners(t, strings.ReplaceAll(s.attributes["d"], "h0", ""))
 			}
 		}
-		low, high := ticks[0], ticks[len(ticks)-1]
+		low := ticks[0]
+		high := ticks[len(ticks)-1]
 		for _, y := range signs {
 			if y >= high.y {
 				t.Fatalf("a setting that cannot be taken is at %d, as if it had an amount: %v", y, ticks)
@@ -217,7 +220,9 @@ func TestComparisonsHoldAnyText(t *testing.T) {
 	for _, lengths := range [][]int{{}, {4}, {2, 2}, {2, 2, 2}} {
 		for _, inOrder := range []bool{true, false} {
 			c := randomComparison(r, inOrder, lengths...)
-			c.Title, c.About, c.Unit = evil, evil, evil
+			c.Title = evil
+			c.About = evil
+			c.Unit = evil
 			for k := range c.Keys {
 				c.Keys[k].Name = evil
 				for v := range c.Keys[k].Values {
@@ -226,7 +231,10 @@ func TestComparisonsHoldAnyText(t *testing.T) {
 			}
 			for i := range c.Settings {
 				s := &c.Settings[i]
-				s.Name, s.Brief, s.Value, s.Verdict = evil, evil, evil, evil
+				s.Name = evil
+				s.Brief = evil
+				s.Value = evil
+				s.Verdict = evil
 			}
 			svg := c.SVG()
 			expectDocument(t, fmt.Sprint(lengths), svg, map[string]string{})

@@ -31,7 +31,8 @@ func TestCurves_LabelsDoNotCollide(t *testing.T) {
 			case s.name == "circle":
 				boxes = append(boxes, box{s.number(t, "cx"), s.number(t, "cy"), 0, 0})
 			case strings.Contains(class, "cf-curve") && strings.Contains(class, layout):
-				width, height := len(s.text)*fontSize*6/10, fontSize*3/4
+				width := len(s.text) * fontSize * 6 / 10
+				height := fontSize * 3 / 4
 				label := box{s.number(t, "x"), s.number(t, "y") - height/2, width, height}
 				for _, b := range boxes {
 					if 2*max(b.x-label.x, label.x-b.x) < b.width+label.width &&

@@ -20,7 +20,8 @@ import (
 // n1 are lost, then n1 becomes leader, and a client sends one request.
 func voting() (records []record.Record) {
 	at := func(ms int64, event uint64, r record.Record) {
-		r.At, r.Event = vtime.Time(ms*int64(vtime.Millisecond)), event
+		r.At = vtime.Time(ms * int64(vtime.Millisecond))
+		r.Event = event
 		records = append(records, r)
 	}
 	at(0, 1, record.Record{Kind: record.Started, Server: 1})
@@ -200,7 +201,8 @@ func TestDiagramOfPaxos(t *testing.T) {
 		d.Observe(&r)
 	}
 	text := labelsOf(string(d.SVG("Paxos")))
-	vocab, ofRaft := vocabulary.Of(d.Protocol), vocabulary.Of("")
+	vocab := vocabulary.Of(d.Protocol)
+	ofRaft := vocabulary.Of("")
 	for _, want := range []string{vocab.Sprintf("%v", raft.Term(1)), vocab.DisplayName(raft.Candidate.String()),
 		vocab.Votes} {
 		if !strings.Contains(text, want) {

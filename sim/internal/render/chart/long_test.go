@@ -36,7 +36,8 @@ func observeSynthetic(c *Chart, steps int, step vtime.Duration) {
 			c.Observe(&r)
 		}
 		fault := record.Record{Number: uint64(i/2 + 1), At: at, Verb: record.Partition, Text: "n1 n2 | n3"}
-		fault.Kind, fault.Success = []record.Kind{record.FaultBegan, record.FaultEnded}[i%2], i%2 == 0
+		fault.Kind = []record.Kind{record.FaultBegan, record.FaultEnded}[i%2]
+		fault.Success = i%2 == 0
 		c.Observe(&fault)
 		if i%10 == 0 {
 			c.Observe(&record.Record{Kind: record.BecameFollower, Server: leader, At: at})

@@ -20,9 +20,12 @@ import (
 func TestRealServers(t *testing.T) {
 	const ms = vtime.Time(vtime.Millisecond)
 	vote := record.Record{Server: 1, Peer: 2, Term: 7, Message: raft.RequestVote, Number: 1}
-	sent, delivered, unseen := vote, vote, vote
+	sent := vote
+	delivered := vote
+	unseen := vote
 	sent.Kind, delivered.Kind, unseen.Kind = record.Sent, record.Delivered, record.Sent
-	unseen.Peer, unseen.Number = 3, 0
+	unseen.Peer = 3
+	unseen.Number = 0
 	records := []record.Record{
 		{Kind: record.BecameCandidate, Server: 1, Term: 7}, sent, unseen, delivered,
 		{Kind: record.Printed, Server: 2, Text: "a write to its disk takes 1.4 s"},

@@ -92,7 +92,8 @@ func TestMermaidKeepsWhatWasLongBefore(t *testing.T) {
 	run := runOf(t, "leader-crash", 5)
 	run.Focus = export.Focus{Event: 550, At: vtime.Time(1162 * vtime.Millisecond)}
 	text := write(t, "mermaid", run)
-	crash, ask := strings.Index(text, "Note over n1: 1.000000s "), strings.Index(text, raft.PreVote.String())
+	crash := strings.Index(text, "Note over n1: 1.000000s ")
+	ask := strings.Index(text, raft.PreVote.String())
 	if crash < 0 || crash > ask || strings.Contains(text[:crash], ">") {
 		t.Errorf("no note of the crash, or messages before it, in\n%s", text)
 		return

@@ -39,7 +39,10 @@ func readPerfetto(t *testing.T, text string) (file traceFile) {
 // and end, and every track must have a name.
 func TestPerfettoSpans(t *testing.T) {
 	for name, run := range runs(t) {
-		last, open, named, spans := int64(-1), map[int]int{}, map[int]bool{}, 0
+		last := int64(-1)
+		open := map[int]int{}
+		named := map[int]bool{}
+		spans := 0
 		for i, e := range readPerfetto(t, write(t, "perfetto", run)).TraceEvents {
 			now, err := json.Number(strings.Replace(e.TS.String(), ".", "", 1)).Int64() // in nanoseconds
 			if err != nil || now <= last {
@@ -92,7 +95,8 @@ func TestPerfettoSpans(t *testing.T) {
 // duplicated.
 func TestPerfettoArrows(t *testing.T) {
 	for name, run := range runs(t) {
-		begun, ended := map[string]bool{}, map[string]int{}
+		begun := map[string]bool{}
+		ended := map[string]int{}
 		for i, e := range readPerfetto(t, write(t, "perfetto", run)).TraceEvents {
 			switch arrow := e.Cat + e.Name + e.ID; e.Ph {
 			case "s":

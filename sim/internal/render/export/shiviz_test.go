@@ -77,7 +77,8 @@ func TestShiVizMessages(t *testing.T) {
 	for name, run := range runs(t) {
 		// first and last hold the clocks of each host's first and last line in each event. An event
 		// can produce several lines for one host, and any of those lines may send the message.
-		first, last := map[string]map[string]uint64{}, map[string]map[string]uint64{}
+		first := map[string]map[string]uint64{}
+		last := map[string]map[string]uint64{}
 		for _, l := range readShiViz(t, write(t, "shiviz", run)) {
 			at := l.host + " " + l.event
 			if first[at] == nil {

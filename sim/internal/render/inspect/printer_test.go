@@ -71,7 +71,8 @@ func TestPeerTableWraps(t *testing.T) {
 	for _, name := range []string{"n1", "n2", "n3", "n4", "n5"} {
 		s.Peers = append(s.Peers, Peer{Name: name, Next: 1234567, Match: 1})
 	}
-	s.Peers[1].Replicating, s.Peers[1].InFlight = true, 16
+	s.Peers[1].Replicating = true
+	s.Peers[1].InFlight = 16
 	world := State{Servers: []Server{s}}
 	text := printed(world.writeLeaders)
 	if strings.Count(text, "1234567") != len(s.Peers) || !strings.Contains(text, " 16") ||

@@ -37,7 +37,9 @@ func newRecordModel() *recordModel {
 func (f *recordModel) observe(r *record.Record) {
 	f.Servers.Observe(r)
 	f.event = r.Event
-	link, disk, reads := r.Server.String()+" "+r.Peer.String(), &f.disks[r.Server], &f.reads[r.Server]
+	link := r.Server.String() + " " + r.Peer.String()
+	disk := &f.disks[r.Server]
+	reads := &f.reads[r.Server]
 	switch r.Kind {
 	case record.Sent:
 		f.sent[link]++
@@ -82,8 +84,10 @@ func nameOf(id raft.ServerID) string {
 
 // compare describes the first difference between v and the records, or returns "" if they agree.
 func (f *recordModel) compare(id raft.ServerID, v *inspect.Server) string {
-	s, disk := f.Server(id), f.disks[id]
-	m, role := f.Membership(id), ""
+	s := f.Server(id)
+	disk := f.disks[id]
+	m := f.Membership(id)
+	role := ""
 	if s.Role == 0 {
 		m = raft.Membership{}
 	} else {

@@ -164,7 +164,8 @@ workload = {requests_per_client = 1000, think_time = "3ms"}
 		}
 		stop, _ := lab.Until("850ms")
 		m := new(lab.Lab).RunUntil(s, 1, stop, nil)
-		want, text := int64(-1), stops.At.Add(1000*ms).String()
+		want := int64(-1)
+		text := stops.At.Add(1000 * ms).String()
 		if test.reported {
 			again := starts.At
 			if again != stops.At.Add(1000*ms) {

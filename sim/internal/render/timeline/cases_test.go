@@ -54,7 +54,9 @@ func clientRecord(kind record.Kind, client uint32, index raft.Index) record.Reco
 
 func invokesPut(client uint32) record.Record {
 	r := clientRecord(record.Invoked, client, 0)
-	r.Action, r.Value, r.Text = record.Put, "1", ""
+	r.Action = record.Put
+	r.Value = "1"
+	r.Text = ""
 	return r
 }
 

@@ -29,7 +29,9 @@ func snapshot(kind record.Kind, id raft.ServerID, through raft.Index) record.Rec
 // keepsLog is true, n1 keeps the entries after the snapshot.
 func installs(through raft.Index, keepsLog bool) event {
 	r := snapshot(record.SnapshotInstalled, 1, through)
-	r.Term, r.Peer, r.Success = 2, 2, keepsLog
+	r.Term = 2
+	r.Peer = 2
+	r.Success = keepsLog
 	compacted := record.Record{Kind: record.Compacted, Server: 1, Index: through}
 	return event{at(record.BecameFollower, 1, 2, 0), r, compacted}
 }
@@ -54,7 +56,8 @@ func started(ids ...raft.ServerID) (e event) {
 // configured returns a record in which a server appends a configuration in term 1.
 func configured(id raft.ServerID, index raft.Index, m raft.Membership) record.Record {
 	r := append1(id, index, 1)
-	r.Entry, r.Membership = raft.Configuration, m
+	r.Entry = raft.Configuration
+	r.Membership = m
 	return r
 }
 

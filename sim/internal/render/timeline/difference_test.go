@@ -161,7 +161,8 @@ func TestDiffFindsAnyAlteration(t *testing.T) {
 		field := rapid.IntRange(0, reflect.TypeFor[record.Record]().NumField()-1-unhashed).Draw(r, "field")
 		other := slices.Clone(records)
 		fill(&other[at-1], field)
-		one, two := playing(records), playing(other)
+		one := playing(records)
+		two := playing(other)
 		if rapid.Bool().Draw(r, "from a file") {
 			one = viaFile(t, records, 0, 0)
 		}
@@ -302,7 +303,8 @@ func TestDifferenceOfRealServers(t *testing.T) {
 
 func TestDiff_NamesTheSameEventInBothOrders(t *testing.T) {
 	records := numbered(9)
-	nextEvent, nextTime := slices.Clone(records), slices.Clone(records)
+	nextEvent := slices.Clone(records)
+	nextTime := slices.Clone(records)
 	nextEvent[5].Event++
 	nextTime[5].At++
 	for _, later := range [][]record.Record{nextEvent, nextTime} {

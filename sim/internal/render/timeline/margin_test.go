@@ -14,7 +14,8 @@ import (
 // TestWhoIsBackMustCatchUp checks that a resumed server restores fault tolerance only once it has
 // caught up. Its lag must be reported only after the grace period, Options.LagGrace.
 func TestWhoIsBackMustCatchUp(t *testing.T) {
-	pause, resume := record.Record{Kind: record.Paused, Server: 3}, record.Record{Kind: record.Resumed, Server: 3}
+	pause := record.Record{Kind: record.Paused, Server: 3}
+	resume := record.Record{Kind: record.Resumed, Server: 3}
 	committed := record.Record{Kind: record.Committed, Server: 1, Index: 1}
 	_, lines := renderLines(t, timeline.Options{Servers: 3, Clients: 1, LagGrace: 2 * ms}, stream([]event{
 		started(1, 2, 3), {at(record.BecameLeader, 1, 1, 0)},

@@ -26,7 +26,8 @@ var leading = []event{
 // put returns a record of a put of client c1, which n1 proposes as entry 2.
 func put(kind record.Kind) record.Record {
 	r := clientRecord(kind, 1, 2)
-	r.Action, r.Text = record.Put, ""
+	r.Action = record.Put
+	r.Text = ""
 	if kind == record.Returned {
 		r.Index = 0
 	}
@@ -36,7 +37,8 @@ func put(kind record.Kind) record.Record {
 // applies returns an event in which n1 commits entry 2, and its store reports an outcome.
 func applies(outcome record.Outcome) event {
 	r := at(record.Applied, 1, 1, 2)
-	r.Outcome, r.Success = outcome, outcome == record.OK
+	r.Outcome = outcome
+	r.Success = outcome == record.OK
 	return event{at(record.Committed, 1, 1, 2), r}
 }
 

@@ -168,7 +168,8 @@ func falseLines(s *scenario.Scenario, seed uint64, checked map[string]int) (prob
 const linesPerClaim = 400
 
 func (h *history) checkReceivers(s sentence) string {
-	saysPart, isPart := strings.Contains(s.What, "only part"), false
+	saysPart := strings.Contains(s.What, "only part")
+	isPart := false
 	for _, id := range each(s.servers) {
 		var carried, delivered raft.Index
 		for index := s.first; index <= s.last; index++ {
@@ -239,7 +240,8 @@ func (h *history) checkMajority(s sentence) string {
 // checkNewMajority checks the entries that a leader commits after it has left a joint configuration
 // in the same event.
 func (h *history) checkNewMajority(s sentence) string {
-	joint, config := h.configuration(s.server, s.Event, s.first-1), h.configuration(s.server, s.Event, maxIndex)
+	joint := h.configuration(s.server, s.Event, s.first-1)
+	config := h.configuration(s.server, s.Event, maxIndex)
 	switch {
 	case !joint.IsJoint() || config.IsJoint() || h.configuration(s.server, s.Event-1, maxIndex) != joint:
 		return fmt.Sprintf("it does not leave a joint configuration: it goes from %v to %v", joint, config)

@@ -52,7 +52,8 @@ func expect(t *testing.T, dir string, exists bool, names ...string) {
 // unrelated files.
 func TestOnlyOldDraftsGo(t *testing.T) {
 	dir := t.TempDir()
-	writing, old := newDraft(t, dir), newDraft(t, dir)
+	writing := newDraft(t, dir)
+	old := newDraft(t, dir)
 	writeFiles(t, writing.Path, "mine")
 	writeFiles(t, old.Path, "lost", "in/a/folder")
 	writeFiles(t, dir, prefix+"notes", "kept")
@@ -147,7 +148,8 @@ func TestManyAtOnce(t *testing.T) {
 // TestReplaceAfterAnotherWriter tests the systems that cannot exchange two directories.
 func TestReplaceAfterAnotherWriter(t *testing.T) {
 	dir := t.TempDir()
-	path, d := filepath.Join(dir, "run"), newDraft(t, dir)
+	path := filepath.Join(dir, "run")
+	d := newDraft(t, dir)
 	writeFiles(t, path, "old")
 	writeFiles(t, d.Path, "own")
 	asked := 0

@@ -302,7 +302,8 @@ func hasContents(file string, want []byte) bool {
 }
 
 func TestAtLeast(t *testing.T) {
-	dir, env := t.TempDir(), []string{"GOWORK=off"}
+	dir := t.TempDir()
+	env := []string{"GOWORK=off"}
 	installed, err := Go(t.Context(), dir, env, "env", "GOVERSION")
 	if err != nil {
 		t.Skip(err)

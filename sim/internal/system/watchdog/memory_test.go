@@ -64,7 +64,8 @@ func TestTrackRun_NamesEachRunInProgressOnce(t *testing.T) {
 	TrackRun("ended", 1, nil)()
 	DoCore(func(c *Call) {
 		defer TrackRun("large", 1, c)()
-		got, want := runsInProgress(""), []string{"large with seed 1", "large with seed 2"}
+		got := runsInProgress("")
+		want := []string{"large with seed 1", "large with seed 2"}
 		if !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}

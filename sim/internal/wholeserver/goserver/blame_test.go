@@ -59,7 +59,8 @@ duration = "3s"
 heal = ["n1", "n3"]
 storage.reorder = 0.0
 fault = [{at = "2.5s", do = "power_loss", node = "n3", for = "100ms"}, {at = "2.9s", do = "isolate", node = "n1"}]`)
-	reason, loss := strings.Index(failure, "cannot join"), strings.Index(failure, "/srv/data/members")
+	reason := strings.Index(failure, "cannot join")
+	loss := strings.Index(failure, "/srv/data/members")
 	if reason < 0 || loss < reason || strings.Contains(failure[:loss], "is ready") {
 		t.Errorf("want the server's error and then the loss:\n%s", failure)
 	}

@@ -73,7 +73,9 @@ join_once = true`)
 		{machine{names: bindings{i: 2}, hasSettled: true}, "server|run|-name|n 2|data"},
 	} {
 		table := s.Machines(3)
-		c.machine.subject, c.machine.row, c.machine.cluster = s, &table[c.machine.names.i-1], &cluster{table: table}
+		c.machine.subject = s
+		c.machine.row = &table[c.machine.names.i-1]
+		c.machine.cluster = &cluster{table: table}
 		if got := strings.Join(c.machine.arguments(), "|"); got != c.want {
 			t.Errorf("the command line is %s, want %s", got, c.want)
 		}

@@ -133,7 +133,8 @@ func TestStressDamagesAMinorityAsClaimed(t *testing.T) {
 		var victims raft.ServerSet
 		for _, f := range s.ForSeed(seed).Cluster.Faults {
 			if faultverb.OfFiles.Has(uint8(f.Do)) {
-				all, victims = all.With(uint8(f.Do)), victims|f.Node.Servers
+				all = all.With(uint8(f.Do))
+				victims = victims | f.Node.Servers
 			}
 		}
 		if victims.Len() > 1 {

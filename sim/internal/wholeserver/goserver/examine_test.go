@@ -37,7 +37,8 @@ func TestGoroutines(t *testing.T) {
 // TestGoroutinesAtAnyEvent stops processes in the middle of their startup, writes, and syncs.
 func TestGoroutinesAtAnyEvent(t *testing.T) {
 	t.Parallel()
-	s, hasStarted := load(t, describe(t, "", ""), small()), false
+	s := load(t, describe(t, "", ""), small())
+	hasStarted := false
 	for event := uint64(1); event < 30; event++ {
 		all := inspect.Goroutines(&s.Cluster, 1, lab.AfterEvent(event))
 		if hasStarted && len(all) == 0 {
@@ -70,7 +71,8 @@ func TestHangIdentities(t *testing.T) {
 // goroutineleak has marked. If it counted as running, the function that locked would be blamed.
 func TestALeakedGoroutineIsBlocked(t *testing.T) {
 	t.Parallel()
-	s, isMarked := load(t, describe(t, "-bug profiled-send", `limits.recovery = "2s"`), small()), false
+	s := load(t, describe(t, "-bug profiled-send", `limits.recovery = "2s"`), small())
+	isMarked := false
 	r := new(lab.Lab).Run(s, 1, func(r *record.Record) {
 		isMarked = isMarked || r.Kind == record.Printed && strings.HasSuffix(r.Text, "leaked goroutines: 1")
 	})

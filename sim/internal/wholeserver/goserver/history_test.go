@@ -54,7 +54,8 @@ func TestWorkloadHistory(t *testing.T) {
 func TestWorkloadHistoryOutsideTheSimulator(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string]history.Status{"": history.Undecided, "-bug stale-read": history.Violated} {
-		s, dir := load(t, describeRecording(t, flags, "-bug unknown-operation"), alone()), t.TempDir()
+		s := load(t, describeRecording(t, flags, "-bug unknown-operation"), alone())
+		dir := t.TempDir()
 		_, writeErr := results.Write(dir, s, new(new(lab.Lab).Run(s, 1, nil)), 0)
 		file, readErr := os.ReadFile(filepath.Join(dir, results.WorkloadFile))
 		h, err := history.Read(file)

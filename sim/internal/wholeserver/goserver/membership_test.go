@@ -249,7 +249,8 @@ func TestMaintenanceUnderStress(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		first, second := l.Run(s, seed, nil), new(lab.Lab).Run(saved, seed, nil)
+		first := l.Run(s, seed, nil)
+		second := new(lab.Lab).Run(saved, seed, nil)
 		if first.Status != lab.Pass || first.Hash != second.Hash {
 			t.Errorf("seed %d: violation %v, hashes %v and %v", seed, first.Violation, first.Hash, second.Hash)
 		}

@@ -303,7 +303,9 @@ func TestOddLists(t *testing.T) {
 
 func TestPreload(t *testing.T) {
 	t.Parallel()
-	reads, firstRequest, lastPreload := 0, uint64(0), uint64(0)
+	reads := 0
+	firstRequest := uint64(0)
+	lastPreload := uint64(0)
 	r := new(lab.Lab).Run(load(t, describeOperations(t, "", "local_get"), preloadedRun+
 		"network.latency = '100us'\nstorage.fsync = '100us'"), 1, func(r *record.Record) {
 		switch isPreloaded := r.Kind == record.Submitted && strings.HasPrefix(r.Key, "simload"); {

@@ -19,7 +19,8 @@ func TestPaddingShowsDamage(t *testing.T) {
 	var v values
 	const block = 4096
 	value := "c1-2" + strings.Repeat(".", 4*block)
-	wire, other := v.encode(value), v.encode("c1-3"+value[4:])
+	wire := v.encode(value)
+	other := v.encode("c1-3" + value[4:])
 	for name, body := range map[string]string{
 		"intact":    wire,
 		"repeated":  wire[:2*block] + wire[block:2*block] + wire[3*block:],
@@ -41,7 +42,8 @@ func TestPatternsSeeShortPadding(t *testing.T) {
 	s := parse(t, minimal+`value = '^200 (c\d+-\d+x*) '`)
 	for _, size := range []int{0, 1, 15, 16, 17, 900, 4_000_000} {
 		var v values
-		a, want := abbreviations{}, "c1-2"+strings.Repeat(".", size)
+		a := abbreviations{}
+		want := "c1-2" + strings.Repeat(".", size)
 		wire := v.encode(want)
 		text := a.abbreviate(wire + " starts with " + wire[:min(len(wire), 30)])
 		outcome, short := s.classify(record.Get, response{status: "200", text: text})

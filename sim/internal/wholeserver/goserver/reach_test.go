@@ -31,7 +31,8 @@ func TestChoices(t *testing.T) {
 		t.Errorf("the shrunk case has the choices %v, want only the bug", got)
 	}
 
-	stress, seen := load(t, description, "generate = true\nchoices.bug = 'other'"), map[guest.Setting]bool{}
+	stress := load(t, description, "generate = true\nchoices.bug = 'other'")
+	seen := map[guest.Setting]bool{}
 	for seed := range uint64(10) {
 		for _, choice := range stress.ForSeed(seed).Cluster.Server.Choices {
 			seen[choice] = true
@@ -104,7 +105,8 @@ func TestLargeValues(t *testing.T) {
 	deeptest.Only(t, "runs stress with values of more than 64 KB")
 	t.Parallel()
 	stress := func(flags string) *scenario.Scenario { return load(t, describe(t, flags, localGet), "generate = true") }
-	correct, missed := stress(""), []string{"short-length", "repeated-block"}
+	correct := stress("")
+	missed := []string{"short-length", "repeated-block"}
 	for seed := uint64(0); seed < 500 && len(missed) > 0; seed++ {
 		if correct.ForSeed(seed).Cluster.Client.ValueSize.Max <= 1<<16 {
 			continue

@@ -55,7 +55,9 @@ func TestStressKeepsToTheDescription(t *testing.T) {
 		{"max_drift = 0", true, 0},
 	} {
 		s := load(t, describe(t, "", c.keys), "generate = true")
-		jumps, drift, keys := false, int64(0), uint32(0)
+		jumps := false
+		drift := int64(0)
+		keys := uint32(0)
 		for seed := range uint64(60) {
 			run := &s.ForSeed(seed).Cluster
 			isJump := func(f fault.Fault) bool { return f.Do == record.ClockJump }

@@ -19,7 +19,8 @@ import (
 
 // secondVersion returns the keys that name version 2 of the server in testdata, in a module of its own.
 func secondVersion(t *testing.T) string {
-	dir, module := t.TempDir(), []byte("module example.com/second\n\ngo 1.27\n")
+	dir := t.TempDir()
+	module := []byte("module example.com/second\n\ngo 1.27\n")
 	err := os.CopyFS(dir, os.DirFS("testdata/server"))
 	if err := cmp.Or(err, os.WriteFile(filepath.Join(dir, "go.mod"), module, 0o666)); err != nil {
 		t.Fatal(err)
@@ -96,9 +97,11 @@ func TestUpgrade(t *testing.T) {
 }
 
 func TestStressUpgradesOneByOne(t *testing.T) {
-	s, counts := load(t, describe(t, "", sameVersion(t)), "generate = true"), map[int]int{}
+	s := load(t, describe(t, "", sameVersion(t)), "generate = true")
+	counts := map[int]int{}
 	for seed := range uint64(60) {
-		run, count := &s.ForSeed(seed).Cluster, 0
+		run := &s.ForSeed(seed).Cluster
+		count := 0
 		last := ""
 		for _, f := range run.Faults {
 			if f.Do != faultverb.Upgrade {
@@ -107,7 +110,8 @@ func TestStressUpgradesOneByOne(t *testing.T) {
 			if f.After != last || f.At.Sub(0) >= run.Duration {
 				t.Errorf("seed %d: %v at %v overlaps the last upgrade or the healing", seed, &f, f.At)
 			}
-			last, count = f.Name, count+1
+			last = f.Name
+			count++
 		}
 		counts[count]++
 	}

@@ -286,7 +286,8 @@ func TestMappings(t *testing.T) {
 	f := newFixture(t)
 	f.run(func(f *fixture) {
 		fd := f.open("file", openReadWrite)
-		first, second := f.mmap(fd, 1), f.mmap(fd, 1)
+		first := f.mmap(fd, 1)
+		second := f.mmap(fd, 1)
 		f.memory[first], f.memory[second+1] = 'j', 'o'
 		f.number("fd_pwrite", fd, vector("y"), 4)
 		got := f.do("fd_read", fd, input(9), result)
@@ -332,7 +333,8 @@ func TestMissingCallIsNotedOnce(t *testing.T) {
 func TestPrivateMapping(t *testing.T) {
 	const page = files.PageSize
 	newFixture(t).run(func(f *fixture) {
-		fd, at := f.open("file", openReadWrite), int(f.alloc(strings.Repeat("\x00", 5*page)))
+		fd := f.open("file", openReadWrite)
+		at := int(f.alloc(strings.Repeat("\x00", 5*page)))
 		f.do("mmap", fd, at, 2*page, 0, privateStores)
 		f.memory[at] = 'j'
 		f.number("fd_write", fd, vector(strings.Repeat("x", 2*page)))

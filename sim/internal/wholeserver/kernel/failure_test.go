@@ -20,7 +20,8 @@ func (f *fixture) fsync(fd int) errno {
 func TestFailedSync(t *testing.T) {
 	f := newFixture(t)
 	f.run(func(f *fixture) {
-		writer, other := f.open("file", openReadWrite), f.open("file", 0)
+		writer := f.open("file", openReadWrite)
+		other := f.open("file", 0)
 		f.do("fd_write", writer, vector("J"), result)
 		f.Disk.FailsNextSync = true
 		got := []errno{f.fsync(writer), f.fsync(writer), f.fsync(f.open("file", 0)), f.fsync(other), f.fsync(other)}
@@ -42,7 +43,8 @@ func TestFailedSync(t *testing.T) {
 
 func TestShortWriteToAFullDisk(t *testing.T) {
 	newFixture(t).run(func(f *fixture) {
-		fd, page := f.open("file", openWriteOnly|openAppend), vector(strings.Repeat("x", files.PageSize))
+		fd := f.open("file", openWriteOnly|openAppend)
+		page := vector(strings.Repeat("x", files.PageSize))
 		f.Files.Full = true
 		written := f.number("fd_write", fd, page)
 		_, err := f.call("fd_write", fd, page, result)
@@ -110,7 +112,8 @@ func TestFailedDataStaysCached(t *testing.T) {
 		}, "Jelly"},
 	} {
 		f := newFixture(t)
-		f.host, f.Disk.FailsNextSync = lateHost{f}, true
+		f.host = lateHost{f}
+		f.Disk.FailsNextSync = true
 		f.run(func(f *fixture) {
 			f.call("fd_write", f.open("file", openWriteOnly|openSync), vector("J"), result)
 		})

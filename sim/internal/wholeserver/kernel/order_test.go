@@ -12,7 +12,9 @@ func TestPollReportsEventsInAnyOrder(t *testing.T) {
 		for id := range uint64(3) {
 			subscriptions += words(id, onWrite, 1, 0, 0, 0)
 		}
-		in, out, orders := f.alloc(subscriptions), f.alloc(strings.Repeat(" ", 3*eventSize)), map[[3]byte]bool{}
+		in := f.alloc(subscriptions)
+		out := f.alloc(strings.Repeat(" ", 3*eventSize))
+		orders := map[[3]byte]bool{}
 		for range 100 {
 			f.call("poll_oneoff", int(in), int(out), 3, result)
 			ids := [3]byte{f.memory[out], f.memory[out+eventSize], f.memory[out+2*eventSize]}
@@ -29,7 +31,8 @@ func TestPollReportsEventsInAnyOrder(t *testing.T) {
 }
 
 func TestDirectoryOrderIsStableButNotSorted(t *testing.T) {
-	f, names := newFixture(t), strings.Split("abcdefghij", "")
+	f := newFixture(t)
+	names := strings.Split("abcdefghij", "")
 	all := f.inHashOrder(slices.Clone(names))
 	fewer := f.inHashOrder(slices.Clone(names[1:]))
 	if slices.IsSorted(all) || strings.Join(fewer, "") != strings.Replace(strings.Join(all, ""), "a", "", 1) {

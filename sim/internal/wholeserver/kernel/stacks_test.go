@@ -24,7 +24,8 @@ func TestStackCalls(t *testing.T) {
 }
 
 func TestSharedFrames(t *testing.T) {
-	loop, main := Frame{Function: "loop"}, Frame{Function: "main"}
+	loop := Frame{Function: "loop"}
+	main := Frame{Function: "main"}
 	got := sharedFrames([][]Frame{
 		{{Function: "lock"}, {Function: "poll"}, loop, main}, {{Function: "poll"}, loop, main}, {loop, main},
 	})

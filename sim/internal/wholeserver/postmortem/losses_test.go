@@ -13,13 +13,15 @@ import (
 )
 
 func TestHarmlessFiles(t *testing.T) {
-	l, v := newRun().log, &check.Violation{Event: 100}
+	l := newRun().log
+	v := &check.Violation{Event: 100}
 	for i := range 34 {
 		text := fmt.Sprintf("loses 1 of 2 unsynced writes to /%c%d, in whole or in part", 'a'+i%8, i)
 		l.events = append(l.events, event{number: uint64(i), isLoss: true, text: text})
 	}
 	for _, culprit := range "abcdefgh" {
-		runs, path := 0, fmt.Sprintf("/%c1", culprit)
+		runs := 0
+		path := fmt.Sprintf("/%c1", culprit)
 		harmless := l.HarmlessFiles(v, func(spares func(string) bool) bool { runs++; return !spares(path) })
 		if len(harmless) != 7 || slices.Contains(harmless, familyOf(path)) || runs > narrowRunsMax {
 			t.Errorf("%s: %q are harmless after %d runs", path, harmless, runs)

@@ -37,7 +37,8 @@ func TestCachingFailures(t *testing.T) {
 					Module: new(struct{ Path, Version, Dir, GoMod string }),
 				})
 			}
-			b.packages[own].Dir, b.packages[plugin].Imports = b.Dir, []string{"own"}
+			b.packages[own].Dir = b.Dir
+			b.packages[plugin].Imports = []string{"own"}
 			compilations := 0
 			compile := b.cachingFailures(func(string) error {
 				compilations++

@@ -48,7 +48,8 @@ func TestLikeLinux(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, got := probeNatively(t, dir), probeSimulated(t, dir)
+	want := probeNatively(t, dir)
+	got := probeSimulated(t, dir)
 	if want["end"] != "ok" {
 		t.Fatalf("the native probes have not ended: %v", want)
 	}

@@ -8,7 +8,8 @@ import (
 )
 
 func TestSlowLoadIsAnnounced(t *testing.T) {
-	limit, progress := slowLoad, gobuild.Progress
+	limit := slowLoad
+	progress := gobuild.Progress
 	t.Cleanup(func() { slowLoad, gobuild.Progress = limit, progress })
 	lines := make(chan string)
 	slowLoad, gobuild.Progress = 0, func(line string) { lines <- line }

@@ -43,12 +43,14 @@ func TestSelection(t *testing.T) {
 	files["main.go"] = mainWith(imports...)
 	b := load(t, Server{Dir: writeTree(t, files), Package: "."})
 	for _, c := range cases {
-		path, want := "app/"+c.name, "a_linux_.go"
+		path := "app/" + c.name
+		want := "a_linux_.go"
 		if c.obstacle != "" {
 			want = "other.go"
 		}
 		i := slices.IndexFunc(b.packages, func(p *goPackage) bool { return p.ImportPath == path })
-		got, obstacle := b.packages[i].GoFiles, b.ports[path].obstacle
+		got := b.packages[i].GoFiles
+		obstacle := b.ports[path].obstacle
 		if !slices.Equal(got, []string{want}) || obstacle != c.obstacle {
 			t.Errorf("%s: got %q and the obstacle %q, want %s and %q", path, got, obstacle, want, c.obstacle)
 		}

@@ -94,7 +94,8 @@ func TestLane_FinalOutcomeAfterRetriesAndDuplicates(t *testing.T) {
 	again := func(c *testClient) record.Outcome { c.Retry(); return 0 }
 	copied := func(c *testClient) record.Outcome { c.NoteDuplicate(); return 0 }
 	giveUp := func(c *testClient) record.Outcome { return c.GiveUp() }
-	refusal, silence := hear(record.Rejected), hear(record.Unknown)
+	refusal := hear(record.Rejected)
+	silence := hear(record.Unknown)
 	for _, test := range []struct {
 		name   string
 		events []event
@@ -360,7 +361,8 @@ func TestRequest_FollowsKeyCountSkewAndValueSize(t *testing.T) {
 	c := config(3000, client.Mix{Put: 1})
 	c.Keys, c.KeyCount, c.Skew = nil, 50, random.ZipfOf(50, 1000)
 	c.ValueSize = random.UniformBetween(1, 12)
-	counts, lengths := map[string]int{}, map[int]int{}
+	counts := map[string]int{}
+	lengths := map[int]int{}
 	values := map[string]bool{}
 	for _, r := range allRequests(newClient(3, c, 1)) {
 		counts[r.Operation.Key]++

@@ -20,7 +20,8 @@ func TestChain_ContinuedSearchFindsTheSameWrite(t *testing.T) {
 			case action < 10 || len(c.writes) == 0:
 				issued++
 				w := c.add(issued, &state)
-				w.before.Index, w.count = index.Draw(t, "before"), action%2
+				w.before.Index = index.Draw(t, "before")
+				w.count = action % 2
 				c.entries = append(c.entries, make([]raft.Entry, w.count)...)
 				if action < 3 {
 					w.snapshot = new(raft.Snapshot)
@@ -37,7 +38,8 @@ func TestChain_ContinuedSearchFindsTheSameWrite(t *testing.T) {
 			default:
 				count := position()
 				newest := c.writes[count-1]
-				snapshot, log := newest.number, newest.number
+				snapshot := newest.number
+				log := newest.number
 				for _, w := range c.writes[:count-1] {
 					if w.snapshot != nil && w.snapshot.Index > c.superseded {
 						snapshot = w.number

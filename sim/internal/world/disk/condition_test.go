@@ -14,7 +14,8 @@ func clearFaults(d *disk.Disk) { d.SetCondition(disk.Condition{}) }
 // TestSlowDisk_AddsIndependentDelayToSync checks that each sync that begins on a slow disk takes
 // its normal time plus a random delay.
 func TestSlowDisk_AddsIndependentDelayToSync(t *testing.T) {
-	plain, slow := newDisk(losing), newDisk(losing)
+	plain := newDisk(losing)
+	slow := newDisk(losing)
 	var seen [10]int
 	alike := 0
 	for i := range 1000 {

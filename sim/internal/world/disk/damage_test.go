@@ -72,7 +72,9 @@ func (m *damageMachine) Crash(t *rapid.T) {
 	m.checkRecovery(t, promised, back)
 	m.damaged = false
 	back.Entries = slices.Clone(back.Entries)
-	m.initial, m.syncing, m.due = back.Durable, false, false
+	m.initial = back.Durable
+	m.syncing = false
+	m.due = false
 	for _, before := range []writeStatus{waiting, syncing, claimed, durable} {
 		m.changeStatus(before, lost)
 	}

@@ -194,7 +194,8 @@ func TestWrite_UpdatesHardStateAndEntriesIndependently(t *testing.T) {
 // the entries of one write together.
 func TestHardStateAndEntriesOfAWriteAreAtomic(t *testing.T) {
 	both := entries(1, 5)
-	both.SaveHardState, both.HardState = true, raft.HardState{CurrentTerm: 5, VotedFor: 2}
+	both.SaveHardState = true
+	both.HardState = raft.HardState{CurrentTerm: 5, VotedFor: 2}
 	d := newDisk(losing)
 	d.Write(both)
 	d.Crash()
@@ -291,7 +292,9 @@ func overwrite(out *raft.Output) {
 	for i := range out.Entries {
 		out.Entries[i] = raft.Entry{Term: 99, Kind: raft.NoOp, Command: "rewritten"}
 	}
-	out.HardState, out.SaveHardState, out.SaveFrom = raft.HardState{CurrentTerm: 99}, true, 77
+	out.HardState = raft.HardState{CurrentTerm: 99}
+	out.SaveHardState = true
+	out.SaveFrom = 77
 }
 
 func TestSyncTimesFollowTheirDistribution(t *testing.T) {
@@ -314,7 +317,8 @@ func TestSyncTimesFollowTheirDistribution(t *testing.T) {
 // TestSync_DurationIsIndependentOfWritesAndCrashes checks that the duration of the n'th sync
 // depends neither on the number of writes that it covers nor on crashes.
 func TestSync_DurationIsIndependentOfWritesAndCrashes(t *testing.T) {
-	plain, other := newDisk(losing), newDisk(losing)
+	plain := newDisk(losing)
+	other := newDisk(losing)
 	for n := uint64(1); n <= 50; n++ {
 		plain.Write(hardState(1, 1))
 		want, _ := plain.Sync()
@@ -389,7 +393,8 @@ func exercise(d *disk.Disk) (seen []observation) {
 
 func TestDisk_DoesNotAllocateInSteadyState(t *testing.T) {
 	d := newDisk(losing)
-	save, rewrite := hardState(1, 1), entries(1, 1, 2, 3)
+	save := hardState(1, 1)
+	rewrite := entries(1, 1, 2, 3)
 	if n := testing.AllocsPerRun(200, func() {
 		d.Write(save)
 		d.Write(rewrite)

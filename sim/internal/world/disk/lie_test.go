@@ -142,7 +142,8 @@ func TestLieSync_OccursAtConfiguredRate(t *testing.T) {
 func TestLieSync_DoesNotChangeSyncDuration(t *testing.T) {
 	config := losing
 	config.LieSync = random.One
-	honest, liar := newDisk(losing), newDisk(config)
+	honest := newDisk(losing)
+	liar := newDisk(config)
 	for range 50 {
 		honest.Write(hardState(1, 1))
 		liar.Write(hardState(1, 1))
@@ -160,7 +161,8 @@ func TestLieSync_DoesNotAllocateInSteadyState(t *testing.T) {
 	config := losing
 	config.LieSync = random.One / 2
 	d := newDisk(config)
-	save, rewrite := hardState(1, 1), entries(1, 1, 2, 3)
+	save := hardState(1, 1)
+	rewrite := entries(1, 1, 2, 3)
 	if n := testing.AllocsPerRun(200, func() {
 		d.Write(save)
 		d.Write(rewrite)

@@ -42,7 +42,8 @@ func (w *modelWrite) apply(to *raft.Durable) {
 	if w.out.InstallSnapshot {
 		to.Snapshot = w.out.Snapshot
 		if w.out.DiscardLog {
-			to.Base, to.Entries = to.Snapshot.LogState, nil
+			to.Base = to.Snapshot.LogState
+			to.Entries = nil
 		}
 		modelCut(to, to.Snapshot.Index)
 	}
@@ -185,7 +186,8 @@ func (m *diskMachine) InstallSnapshot(t *rapid.T) {
 		DiscardLog: index > last || rapid.Bool().Draw(t, "discards"),
 	}
 	if rapid.Bool().Draw(t, "in a new term") {
-		out.SaveHardState, out.HardState = true, raft.HardState{CurrentTerm: m.term}
+		out.SaveHardState = true
+		out.HardState = raft.HardState{CurrentTerm: m.term}
 	}
 	m.write(t, out)
 }
@@ -224,7 +226,8 @@ func (m *diskMachine) complete() {
 	if !m.due || m.stall {
 		return
 	}
-	m.syncing, m.due = false, false
+	m.syncing = false
+	m.due = false
 	number := m.syncs[len(m.syncs)-1]
 	if m.config.LieSync.Hit(stream(1).Draw(number, random.SyncLie)) {
 		m.changeStatus(syncing, claimed)
@@ -261,7 +264,8 @@ func (m *diskMachine) Crash(t *rapid.T) {
 			t.Fatal(err)
 		}
 	}
-	m.syncing, m.due = false, false
+	m.syncing = false
+	m.due = false
 	after := durable
 	if m.config.LoseUnsynced {
 		after = lost
@@ -280,7 +284,8 @@ func (m *diskMachine) Reset(t *rapid.T) {
 }
 
 func (m *diskMachine) Check(t *rapid.T) {
-	want, got := m.replay(durable), m.disk.Durable()
+	want := m.replay(durable)
+	got := m.disk.Durable()
 	same := got.HardState == want.HardState && got.Snapshot == want.Snapshot && got.Base == want.Base
 	if !same || !slices.Equal(got.Entries, want.Entries) {
 		t.Fatalf("the disk holds %+v, want %+v", got, want)

@@ -139,9 +139,11 @@ func TestCompaction_ReusesMemoryOfDroppedWrites(t *testing.T) {
 		config.LieSync = lie
 		d := newDisk(config)
 		next := raft.Index(1)
-		add, cut := entries(1, 1, 1, 1), &raft.Output{}
+		add := entries(1, 1, 1, 1)
+		cut := &raft.Output{}
 		if n := testing.AllocsPerRun(500, func() {
-			add.SaveFrom, cut.CutThrough = next, next+1
+			add.SaveFrom = next
+			cut.CutThrough = next + 1
 			d.Write(add)
 			d.WriteSnapshot(snapshotThrough(next+1, 1))
 			sync(d)

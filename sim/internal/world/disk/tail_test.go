@@ -37,7 +37,8 @@ func TestTailLatency_FollowsRateAndDistribution(t *testing.T) {
 		case longer < 1000 || longer > 3000:
 			t.Fatalf("sync %d takes %d longer, want 1000 to 3000", i+1, longer)
 		default:
-			slow, more = slow+1, more+longer
+			slow++
+			more += longer
 		}
 	}
 	// The tolerances are five standard deviations: 5 * 0.0005 for the fraction, and 5 * 5.8 for the

@@ -66,7 +66,8 @@ func (v *voter) write() {
 	if v.oneIn(4) {
 		out = entries(v.disk.LastIndex()+1, v.latest.CurrentTerm)
 	}
-	out.SaveHardState, out.HardState = true, v.latest
+	out.SaveHardState = true
+	out.HardState = v.latest
 	if v.oneIn(3) {
 		v.disk.FaultNextWrite(disk.LostWrite)
 	} else if v.oneIn(10) {
@@ -77,7 +78,8 @@ func (v *voter) write() {
 	if v.disk.WantsSync() && !v.oneIn(4) {
 		if _, number := v.disk.Sync(); !v.oneIn(4) {
 			v.disk.CompleteSync(number)
-			v.synced, v.unsynced = v.latest, nil
+			v.synced = v.latest
+			v.unsynced = nil
 		}
 	}
 	if v.oneIn(4) {
@@ -105,6 +107,9 @@ func (v *voter) restart() error {
 	if kept == 0 && r.Through != 0 {
 		return fmt.Errorf("recovered write %d, which an earlier recovery had dropped", r.Through)
 	}
-	v.latest, v.synced, v.unsynced, v.chain = r.HardState, r.HardState, nil, v.chain[:kept]
+	v.latest = r.HardState
+	v.synced = r.HardState
+	v.unsynced = nil
+	v.chain = v.chain[:kept]
 	return nil
 }

@@ -34,7 +34,8 @@ func uniformPlan() *fault.Plan {
 // situation returns a cluster with the given number of servers, the last of which is a learner.
 // Each server has produced ten records of each kind.
 func situation(servers int) *fault.Situation {
-	all, last := raft.Servers(servers), raft.ServerID(servers)
+	all := raft.Servers(servers)
+	last := raft.ServerID(servers)
 	membership := raft.Membership{Voters: all}
 	if servers > 1 {
 		membership = raft.Membership{Voters: all.Without(last), Learners: raft.SetOf(last)}
@@ -193,7 +194,8 @@ func TestSwarm_DisablesEachKindForHalfOfSeeds(t *testing.T) {
 	for _, verb := range few {
 		plan.Kinds[verb] = 5
 	}
-	on, alone := map[record.Verb]int{}, 0
+	on := map[record.Verb]int{}
+	alone := 0
 	paces := map[vtime.Duration]bool{}
 	for seed := range uint64(seeds) {
 		counts := map[record.Verb]int{}
@@ -303,7 +305,8 @@ func TestNemesis_SameSeedGeneratesSameFaults(t *testing.T) {
 func TestNemesis_BoundsClockFaultsWithLeases(t *testing.T) {
 	for _, rho := range []int64{0, 1, 10_000_000, second / 2} {
 		plan := uniformPlan()
-		plan.Leases, plan.Rho = true, rho
+		plan.Leases = true
+		plan.Rho = rho
 		most := int64(0)
 		forEachDraw(plan, 1, 2000, situation(5), func(_ vtime.Time, faults []fault.Fault) {
 			for i := range faults {
@@ -364,7 +367,9 @@ func TestNemesis_GeneratesWellFormedFaults(t *testing.T) {
 // that its faults are well formed and expire.
 func TestChurn_HealsThenInjectsWellFormedFaults(t *testing.T) {
 	for servers := 1; servers <= 7; servers++ {
-		plan, members, separated := uniformPlan(), raft.Servers(servers), 0
+		plan := uniformPlan()
+		members := raft.Servers(servers)
+		separated := 0
 		plan.Kinds = fault.Weights{fault.Churn: 1}
 		forEachDraw(plan, uint64(servers), 100, situation(servers), func(at vtime.Time, faults []fault.Fault) {
 			if faults[0].Do != record.Heal || faults[0].At < at {
@@ -462,7 +467,8 @@ func shapeError(kind fault.Kind, f *fault.Fault, at vtime.Time, members raft.Ser
 	}
 	switch kind {
 	case fault.Kind(record.RemoveNode), fault.Kind(record.Promote):
-		learner, last := raft.SetOf(raft.ServerID(members.Len())), members.Len() == 2
+		learner := raft.SetOf(raft.ServerID(members.Len()))
+		last := members.Len() == 2
 		if (last || f.Do == record.Promote) && f.Node.Servers != learner {
 			return "removes the last voter or promotes a voter"
 		}
@@ -581,9 +587,11 @@ func TestChurnPausesAndResumesTheLeader(t *testing.T) {
 		for _, f := range n.Draw(nil, &s) {
 			switch {
 			case f.Do == record.Pause && f.Node == fault.On(s.Leader) && s.Paused == 0:
-				s.Paused, s.Leader = f.Node.Servers, s.Leader%3+1
+				s.Paused = f.Node.Servers
+				s.Leader = s.Leader%3 + 1
 			case f.Do == record.Resume && f.Node.Servers == s.Paused:
-				s.Paused, resumed = 0, resumed+1
+				s.Paused = 0
+				resumed++
 			case f.Do == record.Pause, f.Do == record.Resume:
 				t.Fatalf("got %v while %v is leader and %v is paused, "+
 					"want to pause the leader or resume the paused server", &f, s.Leader, s.Paused)

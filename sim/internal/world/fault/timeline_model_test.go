@@ -214,7 +214,8 @@ func anyFault(t *rapid.T, i int) fault.Fault {
 		f.Groups = []raft.ServerSet{raft.ServerSet(rapid.IntRange(1, 7).Draw(t, "group")) << 1}
 	case slices.Contains(onLinks, f.Do) && f.Do != record.Isolate && (shape > 0 || f.Do == record.Cut):
 		f.From = raft.ServerID(rapid.IntRange(1, 3).Draw(t, "from"))
-		f.To, f.Both = f.From%3+1, shape == 1
+		f.To = f.From%3 + 1
+		f.Both = shape == 1
 	default:
 		f.Node = fault.Target{Kind: fault.Random}
 	}

@@ -223,7 +223,8 @@ func TestTimeline_LinksCutByEachFault(t *testing.T) {
 // each waits until its predecessor has begun and ended.
 func TestTimeline_ChainedFaultsBeginOneAtATime(t *testing.T) {
 	after := func(f fault.Fault, name, after string) fault.Fault {
-		f.Name, f.After = name, after
+		f.Name = name
+		f.After = after
 		return f
 	}
 	timeline := timelineOf(

@@ -12,7 +12,9 @@ import (
 // TestExceptions checks that an [Exception] affects exactly one message: the n'th matching message
 // from its sender to its receiver after its start time.
 func TestExceptions(t *testing.T) {
-	n1, n2, c1 := network.Party{Server: 1}, network.Party{Server: 2}, network.Party{Client: 1}
+	n1 := network.Party{Server: 1}
+	n2 := network.Party{Server: 2}
+	c1 := network.Party{Client: 1}
 	config := network.Config{Link: network.Link{Latency: random.Constantly(10)}, Exceptions: []network.Exception{
 		{From: n1, To: n2, Type: raft.AppendEntries, Nth: 2, Do: network.Drop},
 		{From: n1, To: n2, Nth: 1, Do: network.Delay, By: 5},

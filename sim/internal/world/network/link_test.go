@@ -357,7 +357,9 @@ func TestLatency_IsIndependentOfOtherLinkSettings(t *testing.T) {
 
 func TestNetwork_DoesNotAllocateWithAllFeatures(t *testing.T) {
 	everything := lossy
-	everything.Tail, everything.Bandwidth, everything.FIFO = rareTail, 1e6, true
+	everything.Tail = rareTail
+	everything.Bandwidth = 1e6
+	everything.FIFO = true
 	everything.Places = []network.Place{{Server: 1, Region: "us"}, {Client: 1, Region: "us"}}
 	everything.Differences = []network.Difference{{From: network.End{Region: "us"},
 		To: network.End{Server: 2}, Both: true, Loss: new(random.Ratio)}}
@@ -376,7 +378,9 @@ func TestNetwork_DoesNotAllocateWithAllFeatures(t *testing.T) {
 
 func BenchmarkSendWithEverything(b *testing.B) {
 	everything := lossy
-	everything.Tail, everything.Bandwidth, everything.FIFO = rareTail, 1e9, true
+	everything.Tail = rareTail
+	everything.Bandwidth = 1e9
+	everything.FIFO = true
 	n := newNetwork(everything, 1)
 	setCondition(n, 1, 2, network.Condition{Loss: tenth, Slow: rareTail})
 	b.ReportAllocs()
@@ -415,7 +419,8 @@ func TestClientsMessagesAreDuplicatedInSessions(t *testing.T) {
 // queued for longer than GiveUp.
 func TestLink_DropsMessagesQueuedLongerThanGiveUp(t *testing.T) {
 	config := network.Config{Link: network.Link{Bandwidth: 1000}, GiveUp: vtime.Second}
-	n, arrived := newNetwork(config, 1), 0
+	n := newNetwork(config, 1)
+	arrived := 0
 	for range 100 { // each takes 100ms to transmit
 		fate, _ := n.Send(1, 2, 0, 100)
 		arrived += fate.Copies

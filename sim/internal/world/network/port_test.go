@@ -29,13 +29,15 @@ func TestServerBandwidthIsALimit(t *testing.T) {
 		takes         vtime.Duration
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		n, links := withPorts(), rapid.IntRange(1, 6).Draw(t, "links")
+		n := withPorts()
+		links := rapid.IntRange(1, 6).Draw(t, "links")
 		var all []message
 		var now, idleAt vtime.Time
 		var longest vtime.Duration
 		for range rapid.IntRange(1, 60).Draw(t, "messages") {
 			now = now.Add(vtime.Duration(rapid.IntRange(0, 5000).Draw(t, "pause")) * vtime.Microsecond)
-			bytes, link := rapid.Uint64Range(1, 10_000).Draw(t, "bytes"), rapid.IntRange(0, links-1).Draw(t, "link")
+			bytes := rapid.Uint64Range(1, 10_000).Draw(t, "bytes")
+			link := rapid.IntRange(0, links-1).Draw(t, "link")
 			var fate network.Fate
 			if link%2 == 0 {
 				fate, _ = n.Send(1, raft.ServerID(2+link/2), now, bytes)

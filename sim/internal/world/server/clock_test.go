@@ -45,7 +45,8 @@ func drawDrift(t *rapid.T) int64 {
 // drift and duration.
 func TestClocksAreExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c, d := clock{drawDrift(t)}, drawDuration(t)
+		c := clock{drawDrift(t)}
+		d := drawDuration(t)
 		if got, want := c.toVirtual(d), scaled(d, billion, billion+c.drift); got != want {
 			t.Fatalf("drift %d: toVirtual(%d) = %d, want %d", c.drift, d, got, want)
 		}

@@ -118,7 +118,8 @@ func (r *harness) act() bool {
 	if r.budget == 0 {
 		return false
 	}
-	kind, effect := r.server.Act(), r.server.Effect()
+	kind := r.server.Act()
+	effect := r.server.Effect()
 	if kind == 0 {
 		return false
 	}

@@ -38,7 +38,8 @@ func (a *snapshotProgram) Step(in *raft.Input, out *raft.Output) {
 	}
 	e := raft.Entry{Term: 1, Kind: raft.NoOp}
 	a.log = append(a.log, e)
-	out.SaveFrom, out.Entries = raft.Index(len(a.log)-1), []raft.Entry{e}
+	out.SaveFrom = raft.Index(len(a.log) - 1)
+	out.Entries = []raft.Entry{e}
 	out.ApplyThrough = out.SaveFrom
 }
 

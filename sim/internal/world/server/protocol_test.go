@@ -70,11 +70,13 @@ func (h *inheritingGuest) Step(in *raft.Input, out *raft.Output) {
 	from := raft.Index(1)
 	entries := []raft.Entry{{Term: 1, Kind: raft.NoOp}, {Term: 1, Kind: raft.NoOp}}
 	if in.Timer == raft.ElectionTimer {
-		h.role, from = raft.Leader, 2
+		h.role = raft.Leader
+		from = 2
 		entries = []raft.Entry{{Term: 2, Kind: raft.NoOp}, {Term: 3, Kind: raft.NoOp}}
 	}
 	h.log = append(h.log[:from:from], entries...)
-	out.SaveFrom, out.Entries = from, entries
+	out.SaveFrom = from
+	out.Entries = entries
 }
 
 func (h *inheritingGuest) View() guest.View {

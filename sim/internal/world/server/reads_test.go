@@ -25,7 +25,8 @@ func newReadHarness(t *testing.T, reads Reads) *harness {
 	config.Reads = reads
 	config.Raft.LeaseReads = reads == ReadLease
 	config.Raft.CheckQuorum = true
-	config.MinElection, config.Lease = 150, 100
+	config.MinElection = 150
+	config.Lease = 100
 	r := newHarnessWith(t, config)
 	r.lead()
 	return r
@@ -220,7 +221,9 @@ func TestTransferLeadership_RecordsAcceptanceOrReason(t *testing.T) {
 	} {
 		r.server.TransferLeadership(test.to)
 		r.actAll()
-		test.want.Kind, test.want.Server, test.want.Peer = record.TransferAsked, 1, test.to
+		test.want.Kind = record.TransferAsked
+		test.want.Server = 1
+		test.want.Peer = test.to
 		test.want.Term = 1
 		if last != test.want {
 			t.Errorf("recorded %+v, want %+v", last, test.want)
@@ -265,7 +268,8 @@ func TestLeaseFor(t *testing.T) {
 			t.Errorf("LeaseFor(%v, %d) is %v, want %v", c.minElection, c.rho, got, c.want)
 		}
 		// In the worst case, the leader has the slowest clock and the voters have the fastest.
-		slow, fast := clock{-c.rho}, clock{c.rho}
+		slow := clock{-c.rho}
+		fast := clock{c.rho}
 		if slow.toVirtual(got) > fast.toVirtual(c.minElection) {
 			t.Errorf("rho %d: a lease of %v can outlast the minimum election timeout %v, want it to end first",
 				c.rho, got, c.minElection)

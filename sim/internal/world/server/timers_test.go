@@ -88,7 +88,8 @@ func TestHearingFromALeaderKeepsTheElectionTimeout(t *testing.T) {
 // scenario lists. Saved scenarios depend on this behavior.
 func TestFollowersUseNoListedTimeouts(t *testing.T) {
 	config := testConfig()
-	config.SameWaits, config.Waits = true, []vtime.Duration{200, 210}
+	config.SameWaits = true
+	config.Waits = []vtime.Duration{200, 210}
 	r := newHarnessWith(t, config)
 	r.receive(candidate(2, 1))
 	r.receive(appendEntries(2, 1, at(0, 0), 0))

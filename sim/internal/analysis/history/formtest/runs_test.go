@@ -62,14 +62,18 @@ func jepsenFile(ops []record.Operation) []byte {
 	}
 	var events []event
 	for i, o := range ops {
-		f, invoked, returned := "write", fmt.Sprintf("%q", o.Value), ""
+		f := "write"
+		invoked := fmt.Sprintf("%q", o.Value)
+		returned := ""
 		switch {
 		case o.Action == record.Put:
 			f, invoked = "cas", fmt.Sprintf("[nil %q]", o.Value)
 		case o.Action == record.CompareAndSet:
 			f, invoked = "cas", fmt.Sprintf("[%q %q]", o.Expected, o.Value)
 		case o.Action == record.Get || o.Outcome == record.KeyMissing:
-			f, invoked, returned = "read", "nil", "nil"
+			f = "read"
+			invoked = "nil"
+			returned = "nil"
 			if o.Outcome == record.OK {
 				returned = fmt.Sprintf("%q", o.Read)
 			}
@@ -114,7 +118,8 @@ func sameVerdicts(t rapid.TB, ops []record.Operation) history.Status {
 			violated = append(violated, string(u.Key))
 		}
 		if i == 0 {
-			status, keys = v.Status, violated
+			status = v.Status
+			keys = violated
 		} else if v.Status != status || !slices.Equal(violated, keys) {
 			t.Fatalf("%s, keys %q; in another form it is %s, %q:\n%s", status, keys, v.Status, violated, data)
 		}
@@ -166,7 +171,8 @@ func execute(t *rapid.T, store map[string]string, o *record.Operation, value *ra
 			o.Outcome = record.KeyMissing
 		}
 		if rapid.IntRange(0, 29).Draw(t, "lie") == 29 {
-			o.Outcome, o.Read = record.OK, "1"
+			o.Outcome = record.OK
+			o.Read = "1"
 		}
 	case record.Write:
 		store[o.Key] = o.Value
@@ -180,6 +186,7 @@ func execute(t *rapid.T, store map[string]string, o *record.Operation, value *ra
 		}
 	}
 	if rapid.IntRange(0, 9).Draw(t, "lost") == 9 && o.Outcome == record.OK {
-		o.Outcome, o.Read = record.Unknown, ""
+		o.Outcome = record.Unknown
+		o.Read = ""
 	}
 }

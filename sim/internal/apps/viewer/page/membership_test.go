@@ -50,7 +50,8 @@ func TestRing_ShowsTheMembership(t *testing.T) {
 		{"1900", onAll + demoted, "n2 learner;"},
 		{change(3), onLeader + removed + onTheRest + removing, "n1 not a member;n2 learner;"},
 	} {
-		got, seats := seek(tab, c.moment), ""
+		got := seek(tab, c.moment)
+		seats := ""
 		for _, server := range got.Ring {
 			if seat, _, _ := strings.Cut(server.Note, ", "); strings.Contains(server.Class, "nonvoter") {
 				seats += server.Name + " " + seat + ";"

@@ -37,7 +37,8 @@ func TestTimelineMarksViolations(t *testing.T) {
 		t.Fatalf("Explain found no evidence, or changed the JSON: %q", r.Evidence(0))
 	}
 	o := view.TimelineOptions(s, 1, &r)
-	lines, marked := timelineLines(s, o), 0
+	lines := timelineLines(s, o)
+	marked := 0
 	for i, l := range lines {
 		if marked == len(r.Violations) || !strings.Contains(l.What, r.Violations[marked].Message) {
 			continue
@@ -54,7 +55,8 @@ func TestTimelineMarksViolations(t *testing.T) {
 		t.Errorf("%d of %d violations are marked", marked, len(r.Violations))
 	}
 
-	o.CutNote, o.OmitRest = "cut", true
+	o.CutNote = "cut"
+	o.OmitRest = true
 	for _, l := range timelineLines(s, o) {
 		if l.At.Sub(r.Violation.At) > 20*vtime.Millisecond && l.Who != "!!!" {
 			t.Errorf("the timeline continues after the violation at %v: %+v", r.Violation.At, l)
@@ -75,8 +77,10 @@ func TestAbridgedTimeline(t *testing.T) {
 	o.Violations = []timeline.Violation{{Event: r.Events, Check: "CHECK"}}
 	full := timelineLines(s, o)
 	o.Abridge, o.StallStart = true, full[len(full)/2].Event
-	stall, healed := full[len(full)/2].At, vtime.Time(2*vtime.Second)
-	short, next := timelineLines(s, o), 0
+	stall := full[len(full)/2].At
+	healed := vtime.Time(2 * vtime.Second)
+	short := timelineLines(s, o)
+	next := 0
 	for _, l := range short {
 		if l.Who == "..." {
 			n, _ := strconv.Atoi(strings.Fields(l.What)[0])

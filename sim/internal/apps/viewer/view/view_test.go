@@ -19,7 +19,9 @@ func TestViewDecodesNotes(t *testing.T) {
 		{Text: frozen.ShortRead.With("a line of the process")},
 		{Text: frozen.ShortRead.With("1 of 9"), Success: true},
 	} {
-		r.Event, r.Kind, r.Server = 1, record.Printed, 1
+		r.Event = 1
+		r.Kind = record.Printed
+		r.Server = 1
 		v.Observe(&r)
 	}
 	if err := v.Close(); err != nil {

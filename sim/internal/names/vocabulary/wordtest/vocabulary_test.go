@@ -92,7 +92,8 @@ func TestThingsAreNamedAsTheProtocolDoes(t *testing.T) {
 		wantParts(t, protocol, got, "n1 "+own.Stands, own.Term+" 3", own.Entry+" 7", own.Term+" 2", ", 7, ",
 			own.DisplayName("AppendEntries"), own.Voter+"s n1 n2")
 	}
-	ofRaft, paxos := vocabulary.Of("raft"), vocabulary.Of("multipaxos")
+	ofRaft := vocabulary.Of("raft")
+	paxos := vocabulary.Of("multipaxos")
 	if ofRaft.Term == paxos.Term || ofRaft.Entry == paxos.Entry || ofRaft.Stands == paxos.Stands {
 		t.Error("multipaxos uses Raft's words")
 	}
@@ -145,7 +146,8 @@ func TestPreVotesInWords(t *testing.T) {
 	granted := record.Record{Message: raft.PreVoteResponse, Term: 3, Success: true}
 	refused := record.Record{Message: raft.PreVoteResponse, Term: 3}
 	for _, protocol := range []string{"raft", "multipaxos"} {
-		own, seen := vocabulary.Of(protocol), map[string]bool{}
+		own := vocabulary.Of(protocol)
+		seen := map[string]bool{}
 		for _, r := range []*record.Record{&ask, &granted, &refused} {
 			got := own.Message(r)
 			if seen[got] || strings.Contains(got, "3") != (protocol == "raft") {

@@ -60,7 +60,8 @@ func TestClocks(t *testing.T) {
 		for i := range c.Servers {
 			s := &c.Servers[i]
 			found := s.Clock.Zone + s.Clock.Offset - first.Zone - first.Offset
-			off, exact := found-ahead[s.Name+".log"], s.Clock.Uncertainty+first.Uncertainty
+			off := found - ahead[s.Name+".log"]
+			exact := s.Clock.Uncertainty + first.Uncertainty
 			if off.Abs() > exact || exact > 4*time.Millisecond {
 				rt.Errorf("%s: %+v, and is off by %v", s.Name, s.Clock, off)
 			}

@@ -199,7 +199,8 @@ func TestEnvelope_NamesTheServer(t *testing.T) {
 				plain += server + "  | " + line + "\n"
 			}
 		}
-		got, want := read(t, wrapped), read(t, plain)
+		got := read(t, wrapped)
+		want := read(t, plain)
 		if !slices.Equal(describeAll(got.Facts), describeAll(want.Facts)) || len(got.Streams) != 2 ||
 			got.Streams[0].Name != "s1" || got.Streams[1].Name != "s2" {
 			t.Errorf("%s: got %q from %+v, want %q from s1 and s2", format, describeAll(got.Facts), got.Streams,

@@ -49,7 +49,8 @@ func filled(s reflect.Value) string {
 		if s.Field(i).IsZero() {
 			continue
 		}
-		name, value := s.Type().Field(i).Name, s.Field(i).Interface()
+		name := s.Type().Field(i).Name
+		value := s.Field(i).Interface()
 		if last, ok := value.(raft.LogState); ok {
 			value = fmt.Sprintf("%d/%d", last.Index, last.Term)
 		}
@@ -168,7 +169,8 @@ func TestRaftLinesInEachFormat(t *testing.T) {
 				t.Errorf("%s\nsays %q, want %q", line, describeAll(facts), test.want)
 				continue
 			}
-			f, fine := facts[0], strings.Contains(line, "789")
+			f := facts[0]
+			fine := strings.Contains(line, "789")
 			if !f.At.Equal(at.Truncate(f.Resolution)) || fine == (f.Resolution == time.Second) {
 				t.Errorf("%s\nis of %v, to %v", line, f.At, f.Resolution)
 			}

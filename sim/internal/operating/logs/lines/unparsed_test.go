@@ -134,7 +134,8 @@ func TestVoters_Base(t *testing.T) {
 		{"members in both", peer("20") + peer("48") + voters("32 48"), "unknown"},
 		{"no evidence", voters("32 48"), "unknown"},
 	} {
-		log, got := read(t, test.log), ""
+		log := read(t, test.log)
+		got := ""
 		for _, f := range log.Facts {
 			if f.HasUnknownVoters() && f.Voters == nil && len(log.Unparsed) == 1 {
 				got = "unknown"

@@ -85,7 +85,8 @@ func sortedData(s string) []string {
 func wantTimeline(t *testing.T, m *fixture, want string) {
 	t.Helper()
 	text, told := m.render(t)
-	rows, wanted := columns.FindAllStringSubmatch(text, -1), strings.Split(strings.TrimSpace(want), "\n")
+	rows := columns.FindAllStringSubmatch(text, -1)
+	wanted := strings.Split(strings.TrimSpace(want), "\n")
 	if len(rows) != len(wanted) || len(told) != len(wanted) {
 		t.Fatalf("got\n%s\nwant%s", text, want)
 	}

@@ -79,9 +79,12 @@ func TestExcerpts(t *testing.T) {
 // pasteOf joins short excerpts of some logs as a bug report might, and returns the text.
 func pasteOf(random *rand.Rand, logs [][]string) string {
 	var b strings.Builder
-	style, near := random.IntN(4), random.IntN(100)
+	style := random.IntN(4)
+	near := random.IntN(100)
 	for _, i := range random.Perm(len(logs))[:1+random.IntN(len(logs))] {
-		log, name, prefix := logs[i], fmt.Sprint("host", i), ""
+		log := logs[i]
+		name := fmt.Sprint("host", i)
+		prefix := ""
 		if style == 0 {
 			prefix = name + " | "
 		} else {
@@ -104,7 +107,8 @@ func TestPastedExcerpts(t *testing.T) {
 		for _, path := range paths {
 			logs = append(logs, linesOfFile(t, path))
 		}
-		whole, random := readFiles(t, paths).Cluster, rand.New(rand.NewPCG(1, 2))
+		whole := readFiles(t, paths).Cluster
+		random := rand.New(rand.NewPCG(1, 2))
 		leaders := readTruth(t, truth, whole.Start)
 		for range deeptest.Of(10, 40) {
 			paste := pasteOf(random, logs)

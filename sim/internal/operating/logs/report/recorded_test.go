@@ -82,7 +82,8 @@ func TestRecordedClusters(t *testing.T) {
 	const maxDelay, polling = 20 * time.Second, 100 * time.Millisecond
 	forEachRecording(t, func(t *testing.T, truth string, logs []string) {
 		in := readFiles(t, logs)
-		c, want := in.Cluster, readTruth(t, truth, in.Cluster.Start)
+		c := in.Cluster
+		want := readTruth(t, truth, in.Cluster.Start)
 		if c.Partial {
 			t.Error("complete logs were taken for excerpts")
 		}
@@ -216,7 +217,8 @@ func TestSubsetsOfLogs(t *testing.T) {
 				}
 			}
 			in := readFiles(t, some)
-			c, want := in.Cluster, readTruth(t, truth, in.Cluster.Start)
+			c := in.Cluster
+			want := readTruth(t, truth, in.Cluster.Start)
 			if len(in.Leaderships) > len(want) {
 				t.Errorf("%s: got %d leaderships, want at most %d", some, len(in.Leaderships), len(want))
 			}

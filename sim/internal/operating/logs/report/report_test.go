@@ -59,7 +59,8 @@ func render(r *Report) string {
 // findings returns the values behind a report, one finding per string.
 func findings(in *incident.Incident, r *Report) (all []string) {
 	add := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
-	clock, name := in.Cluster.FormatTime, newWriter(in).name
+	clock := in.Cluster.FormatTime
+	name := newWriter(in).name
 	until := func(e *incident.Event) string {
 		if e == nil {
 			return "end"

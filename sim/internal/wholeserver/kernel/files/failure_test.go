@@ -52,8 +52,10 @@ func TestFullDisk(t *testing.T) {
 func TestCorruption(t *testing.T) {
 	data := strings.Repeat("x", 5000)
 	for seed := range uint64(50) {
-		f, random := newFixture(), rand.New(rand.NewPCG(seed, 0)).IntN
-		flipped, cut := f.write("a", data), f.write("b", data)
+		f := newFixture()
+		random := rand.New(rand.NewPCG(seed, 0)).IntN
+		flipped := f.write("a", data)
+		cut := f.write("b", data)
 		f.Truncate(flipped, 1<<16)
 		f.Truncate(cut, 1<<16)
 		f.FlipBit(flipped, random)

@@ -187,7 +187,9 @@ func TestSizesFollowNames(t *testing.T) {
 }
 
 func TestOverwritesTearAtSectors(t *testing.T) {
-	a, b, hole := strings.Repeat("a", SectorSize), strings.Repeat("b", SectorSize), strings.Repeat("\x00", SectorSize)
+	a := strings.Repeat("a", SectorSize)
+	b := strings.Repeat("b", SectorSize)
+	hole := strings.Repeat("\x00", SectorSize)
 	prepare := func(f *fixture) {
 		file := f.write("f", hole+hole)
 		f.SyncAll()
@@ -333,8 +335,10 @@ func TestRemovalFreesSpace(t *testing.T) {
 
 func TestOpenFileKeepsItsSpace(t *testing.T) {
 	f := newFixture()
-	old, file := f.write("old", "x"), f.write("new", "")
-	old.current.allocated, f.pages = pagesMax, pagesMax
+	old := f.write("old", "x")
+	file := f.write("new", "")
+	old.current.allocated = pagesMax
+	f.pages = pagesMax
 	f.Unlink(f.Root, "old")
 	f.OpenNodes = func() []*Node { return []*Node{old} }
 	_, createErr := f.create("more")
@@ -345,7 +349,8 @@ func TestOpenFileKeepsItsSpace(t *testing.T) {
 
 func TestUnsyncedChangesAreBounded(t *testing.T) {
 	f := newFixture()
-	file, block := f.write("f", ""), make([]byte, 1<<20)
+	file := f.write("f", "")
+	block := make([]byte, 1<<20)
 	for range dirtyMax/len(block) + 1 {
 		f.Truncate(file, 0)
 		f.Write(file, block, 0)
@@ -368,7 +373,8 @@ func TestUnsyncedChangesAreBounded(t *testing.T) {
 
 // TestSyncOfARange checks that a sync saves the pages of its range, and leaves the rest unsynced.
 func TestSyncOfARange(t *testing.T) {
-	zeros, data := strings.Repeat("\x00", PageSize), strings.Repeat("x", PageSize)
+	zeros := strings.Repeat("\x00", PageSize)
+	data := strings.Repeat("x", PageSize)
 	prepare := func(f *fixture) {
 		file := f.write("f", "")
 		f.Truncate(file, 3*PageSize)
@@ -394,7 +400,8 @@ func TestContentIsLikeASlice(t *testing.T) {
 		offsets := rapid.IntRange(0, 3*PageSize)
 		t.Repeat(map[string]func(*rapid.T){
 			"write": func(t *rapid.T) {
-				at, size := offsets.Draw(t, "offset"), 1+offsets.Draw(t, "size")
+				at := offsets.Draw(t, "offset")
+				size := 1 + offsets.Draw(t, "size")
 				data := bytes.Repeat([]byte{rapid.Byte().Draw(t, "byte")}, size)
 				f.Write(file, data, int64(at))
 				resize(max(len(current), at+size))

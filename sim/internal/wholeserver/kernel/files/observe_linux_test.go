@@ -32,7 +32,8 @@ func TestLinux(t *testing.T) {
 	for i := range sequences {
 		sequences[i] = generateSequence(first + uint64(i))
 	}
-	lines, isComplete := append([]string(nil), sequences...), true
+	lines := append([]string(nil), sequences...)
+	isComplete := true
 	for _, system := range fileSystems {
 		t.Run(system.name, func(t *testing.T) {
 			states, err := observeAll(t, system.name, sequences)
@@ -72,7 +73,8 @@ var errCannotMount = errors.New("cannot mount an image")
 // observeAll returns the state that each sequence leaves on a type of file system.
 func observeAll(t *testing.T, system string, sequences []string) ([]state, error) {
 	const workers = 8 // most of the time is spent waiting
-	states, errs := make([]state, len(sequences)), make([]error, workers)
+	states := make([]state, len(sequences))
+	errs := make([]error, workers)
 	var wg sync.WaitGroup
 	for w := range workers {
 		dir := t.TempDir()

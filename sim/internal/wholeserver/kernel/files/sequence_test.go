@@ -152,8 +152,10 @@ func (g *generator) propose(position int) string {
 		g.recent = append(g.recent, firstFiles[g.IntN(len(firstFiles))].name)
 	}
 	file := oneOf(g, g.recent...)
-	n, anyPath := g.model.open[file], oneOf(g, "a", "b", "e", "w", "d/c", "d/e", "n/e")
-	size, path := n.Size(), n.Path[1:]
+	n := g.model.open[file]
+	anyPath := oneOf(g, "a", "b", "e", "w", "d/c", "d/e", "n/e")
+	size := n.Size()
+	path := n.Path[1:]
 	inside := min(oneOf[int64](g, 0, 300, PageSize-200, PageSize, 2*PageSize), size-writeSize)
 	flag := oneOf(g, "", "", "", "", " O_SYNC", " O_DSYNC")
 	switch kind := g.IntN(25); {

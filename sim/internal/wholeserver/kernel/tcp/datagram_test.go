@@ -25,7 +25,9 @@ func TestDatagramsShareTheFateOfMessages(t *testing.T) {
 	for _, text := range []string{"a", "b", "c"} {
 		sender.Send([]byte(text), address)
 	}
-	a, b, c := w.take(0), w.take(0), w.take(0)
+	a := w.take(0)
+	b := w.take(0)
+	c := w.take(0)
 	w.stacks[1].Lost(b.data)
 	w.stacks[1].Refused(b.data)
 	for _, m := range []message{c, a, c} {

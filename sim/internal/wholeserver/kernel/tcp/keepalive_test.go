@@ -4,7 +4,8 @@ import "testing"
 
 // TestKeepAlive checks the second at which a connection times out within ten minutes, if it does.
 func TestKeepAlive(t *testing.T) {
-	short, usual := KeepAlive{true, 2, 1, 3}, KeepAlive{true, 15, 15, 9}
+	short := KeepAlive{true, 2, 1, 3}
+	usual := KeepAlive{true, 15, 15, 9}
 	always := func(int) bool { return true }
 	for name, c := range map[string]struct {
 		options         KeepAlive

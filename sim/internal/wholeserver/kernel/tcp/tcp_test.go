@@ -220,7 +220,8 @@ func TestFlowControl(t *testing.T) {
 		l.Accept()
 		client, _ := w.stacks[machine].Connect(Address{}, address)
 		w.settle(0)
-		server, b := l.Accept(), make([]byte, 2*windowSize)
+		server := l.Accept()
+		b := make([]byte, 2*windowSize)
 		for range 3 {
 			written, _ := client.Write(b)
 			w.settle(0)
@@ -308,7 +309,8 @@ func TestAddresses(t *testing.T) {
 
 func TestIsUnreachableSince(t *testing.T) {
 	w := &wire{network: NewNetwork(2), time: 1}
-	s, other := w.start(1), Address{Localhost, 81}
+	s := w.start(1)
+	other := Address{Localhost, 81}
 	expect := func(when string, since int64, want bool) {
 		t.Helper()
 		if got := s.IsUnreachableSince(since); got != want {

@@ -40,7 +40,8 @@ func FuzzRecover(f *testing.F) {
 	} {
 		payloads = append(payloads, r.Append(nil)[headerBytes:])
 	}
-	first, second := Boundary{Sequence: 1}, Boundary{
+	first := Boundary{Sequence: 1}
+	second := Boundary{
 		Sequence: 2, First: 1, Number: 3, HardState: hard, Last: last,
 	}
 	f.Add(first.Append(nil)[headerBytes:], second.Append(nil)[headerBytes:], bytes.Join(payloads, separator))

@@ -201,7 +201,8 @@ func TestRecover_KeepsUnrepairedLossAfterFurtherLoss(t *testing.T) {
 // came from a later leader that overwrote the log with entries from an earlier term.
 func TestRecover_LossIncludesHighestSurvivingTerm(t *testing.T) {
 	hard := raft.HardState{CurrentTerm: 8}
-	old, last := raft.LogState{Index: 1, Term: 6}, raft.LogState{Index: 2, Term: 3}
+	old := raft.LogState{Index: 1, Term: 6}
+	last := raft.LogState{Index: 2, Term: 3}
 	entry := func(term raft.Term) raft.Entry { return raft.Entry{Term: term, Kind: raft.NoOp} }
 	records := []journal.Record{
 		{Number: 1, HardState: hard, Last: old, Entries: []raft.Entry{entry(6)}},

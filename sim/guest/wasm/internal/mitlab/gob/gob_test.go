@@ -43,7 +43,8 @@ func TestEncoderMatchesGob(t *testing.T) {
 		clear(codecs)
 		for range 4 {
 			var got, want bytes.Buffer
-			ours, theirs := NewEncoder(&got), gob.NewEncoder(&want)
+			ours := NewEncoder(&got)
+			theirs := gob.NewEncoder(&want)
 			for range rapid.IntRange(1, 4).Draw(t, "values") {
 				v := drawValue(t)
 				if a, b := ours.Encode(v), theirs.Encode(v); (a == nil) != (b == nil) {
