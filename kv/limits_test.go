@@ -75,7 +75,7 @@ func TestEveryFieldAtItsLimit(t *testing.T) {
 			value, _ := other.Lookup(fields[0])
 			retry := other.Apply(5, command)
 			if result.Status != kv.OK || !retry.Repeated || retry.Value != result.Value ||
-				count > 1 && value != fields[1] {
+				(count > 1 && value != fields[1]) {
 				t.Errorf("%v with %d bytes in field %d: %v, and a value of %d bytes",
 					op, limit, i, result.Status, len(value))
 			}

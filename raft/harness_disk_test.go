@@ -131,7 +131,7 @@ func termOn(d raft.Durable, index raft.Index) raft.Term {
 // a restart discards the log.
 func leadsUpToSnapshot(d raft.Durable) bool {
 	i := d.Snapshot.Index
-	return i < d.Base.Index || i <= lastOn(d) && termOn(d, i) == d.Snapshot.Term
+	return i < d.Base.Index || (i <= lastOn(d) && termOn(d, i) == d.Snapshot.Term)
 }
 
 func lastOn(d raft.Durable) raft.Index { return d.Base.Index + raft.Index(len(d.Entries)) }

@@ -255,7 +255,7 @@ func parseSchedule(text string) (s schedule, err error) {
 			continue
 		}
 		action, choices, _ := strings.Cut(line, ":")
-		if s == nil && action != setupAction || s != nil && actionIndex(action) < 0 {
+		if (s == nil && action != setupAction) || (s != nil && actionIndex(action) < 0) {
 			return nil, fmt.Errorf("unexpected action %q; want %s first, then names from the table of actions",
 				action, setupAction)
 		}

@@ -55,5 +55,5 @@ type Loss struct {
 // term than all entries that were lost or left, or the same term as the last one lost and no lower
 // index.
 func (l *Loss) IsBehind(last LogState) bool {
-	return last.Term > l.Highest || last.Term == l.Term && last.Index >= l.Index
+	return last.Term > l.Highest || (last.Term == l.Term && last.Index >= l.Index)
 }

@@ -37,7 +37,7 @@ func completion(sh *shell, operands []string) (int, error) {
 // word, a tab, and a description. The bash script passes two arguments: the text that a candidate
 // will replace (possibly only part of a word), and the command line.
 func complete(sh *shell, args []string) (int, error) {
-	if len(args) < 2 || args[0] == "bash" && len(args) != 3 {
+	if len(args) < 2 || (args[0] == "bash" && len(args) != 3) {
 		return exitOutput, fmt.Errorf("%s is an internal command used by the scripts that sim "+
 			"completion prints",
 			completionCommand)

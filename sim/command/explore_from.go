@@ -73,7 +73,7 @@ func (o *exploreOptions) startFrom(sh *shell, name string) error {
 // startFromTranscript starts the search from a point in a transcript. The -event or -part flag
 // selects the point.
 func (o *exploreOptions) startFromTranscript(transcript, name string) error {
-	if len(o.set) > 0 || o.event != 0 && o.part != "" {
+	if len(o.set) > 0 || (o.event != 0 && o.part != "") {
 		return errors.New("with a transcript, you cannot use -set or combine -event with -part")
 	}
 	from := name

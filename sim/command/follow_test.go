@@ -91,7 +91,7 @@ func TestFollowPauses(t *testing.T) {
 					want = at / 10
 				}
 				isSummary := !oneActor.MatchString(line[0])
-				if late := waited - want; late < -time.Millisecond || late > time.Millisecond && !isSummary {
+				if late := waited - want; late < -time.Millisecond || (late > time.Millisecond && !isSummary) {
 					t.Fatalf("%s: the line of %v appears after %v, want %v", flag, at, waited, want)
 				}
 			}

@@ -36,7 +36,7 @@ func TestIncompleteHeadersDoNotPanic(t *testing.T) {
 				writeFile(t, "edited.jsonl", string(campaign.AddChecksum(slices.Clone(line)))+runs)
 				code, output := run(command + " edited.jsonl")
 				hasPanicked := strings.Contains(output, "\ngoroutine ") // a void sweep has the same exit code
-				if hasPanicked || path == ".shard" && (code != exitInvalid || !strings.Contains(output, "shard")) {
+				if hasPanicked || (path == ".shard" && (code != exitInvalid || !strings.Contains(output, "shard"))) {
 					t.Errorf("sim %s without %s of a %s: exit code %d\n%s", command, path, kind, code, output)
 				}
 			}

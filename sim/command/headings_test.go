@@ -39,7 +39,7 @@ func TestStudyHeadings_StandForTheirMetrics(t *testing.T) {
 		}
 		names, err := parseCostMetrics(heading)
 		if isShared := slices.Contains(against.MetricNames(), name); isShared != (err == nil) ||
-			isShared && !slices.Equal(names, []string{name}) {
+			(isShared && !slices.Equal(names, []string{name})) {
 			t.Errorf("-against -by %q: got %q and %v, want %s only if -against has it", heading, names, err, name)
 		}
 	}

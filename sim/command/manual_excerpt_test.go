@@ -132,7 +132,7 @@ func locatePassages(all, part []passage, atStart, atEnd bool) (from, to int, err
 	var found []candidate
 	for from := range all {
 		for to := from + 1; to <= min(from+2*len(part), len(all)); to++ {
-			if atStart && from > 0 || atEnd && to < len(all) {
+			if (atStart && from > 0) || (atEnd && to < len(all)) {
 				continue
 			}
 			if score, ok := comparePassages(part, all[from:to]); ok {
@@ -163,7 +163,7 @@ func comparePassages(old, now []passage) (score float64, ok bool) {
 		last--
 	}
 	added := len(now) - len(old)
-	if last+added < first || first == last && added != 0 {
+	if last+added < first || (first == last && added != 0) {
 		return 0, false
 	}
 	for _, pair := range [][2]passage{
@@ -226,7 +226,7 @@ func TestRenewExcerpt(t *testing.T) {
 	} {
 		split := func(s string) []string { return strings.Split(s+"|", "|") }
 		got, err := renewExcerpt(split(test.output), split(test.old))
-		if (err != nil) != (test.want == "") || err == nil && !slices.Equal(got, split(test.want)) {
+		if (err != nil) != (test.want == "") || (err == nil && !slices.Equal(got, split(test.want))) {
 			t.Errorf("%s: got %q, %v; want %q", test.name, got, err, test.want)
 		}
 		if err == nil && !matchesExcerpt(split(test.output), got) {

@@ -134,7 +134,7 @@ func TestLabForUnavailableGoIsNotBlamed(t *testing.T) {
 		dir := userTree(t, lab, map[string]string{"raft1/future.go": "package raft\nenum role {}\n"})
 		code, out := runSim("course", filepath.Join(dir, "raft1"))
 		if code != exitInvalid || !regexp.MustCompile(`1\.99\.0.*future\.go:2`).MatchString(out) ||
-			strings.Contains(out, `\n`) && runtime.GOOS != "windows" {
+			(strings.Contains(out, `\n`) && runtime.GOOS != "windows") {
 			t.Errorf("%+v: exit code %d, want %d with the version and the error:\n%s", c, code, exitInvalid, out)
 		}
 		code, out = runSim("course", filepath.Join(userTree(t, lab), "raft1"), "-rounds", "1", "-json")

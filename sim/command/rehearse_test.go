@@ -29,7 +29,7 @@ func TestRehearse_CommandsGiveTheirCells(t *testing.T) {
 	for _, plan := range plans {
 		_, report := run("rehearse", plan, "-seeds", "1", "-v")
 		cells := cell.FindAllStringSubmatch(report, -1)
-		if len(cells) < 10 || plan == "lying.toml" && !strings.Contains(report, "\nviolation: ") {
+		if len(cells) < 10 || (plan == "lying.toml" && !strings.Contains(report, "\nviolation: ")) {
 			t.Fatalf("%s: too few commands, or no violation:\n%s", plan, report)
 		}
 		for _, c := range cells {

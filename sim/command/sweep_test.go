@@ -137,8 +137,8 @@ func TestASweepWithoutItsCanaryIsVoid(t *testing.T) {
 		if code, _ := w.execute(sh, sweep.New(plan)); code != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.args, code, test.want)
 		}
-		if test.json && decodeSweepReport(t, stdout.String()).Status != test.status ||
-			!test.json && !hasSweepVerdict(stdout.String(), test.status, 1, 3) {
+		if (test.json && decodeSweepReport(t, stdout.String()).Status != test.status) ||
+			(!test.json && !hasSweepVerdict(stdout.String(), test.status, 1, 3)) {
 			t.Errorf("%s: it says %s", test.args, &stdout)
 		}
 	}
@@ -182,7 +182,7 @@ func TestTwoSweepsOnOneFile(t *testing.T) {
 	} {
 		code, stdout, stderr := run(args)
 		goldenOutput(t, args, stderr)
-		if !mentions(stderr, "lines") && !mentions(stderr, "same") ||
+		if (!mentions(stderr, "lines") && !mentions(stderr, "same")) ||
 			code == exitPass || (stdout != "") != strings.HasPrefix(args, "merge") { // merge still reports
 			t.Errorf("sim %s: exit code %d, it says %s%s", args, code, stdout, stderr)
 		}
@@ -449,8 +449,8 @@ func expectResumed(t *testing.T, command string, runs int) {
 		name := strings.Fields(command)[0]
 		_, merged, _ := typed("merge " + cut)
 		complete := linesOf(cut) == 1+runs // the signal can arrive after the last run
-		if stdout == want && !complete || name == "sweep" && stdout != merged ||
-			name == "study" && !mentions(stdout, "-seeds 1-") {
+		if (stdout == want && !complete) || (name == "sweep" && stdout != merged) ||
+			(name == "study" && !mentions(stdout, "-seeds 1-")) {
 			t.Errorf("%v: the report is\n%s", d.with, stdout)
 		}
 		if !mentions(stderr, "sim "+name+" -resume "+cut) {

@@ -450,7 +450,7 @@ func TestShortTimeoutsExcuseOnlyElections(t *testing.T) {
 	} {
 		r, _ := runScript(t, c.script, text)
 		if stuck := r.Violation != nil && r.Violation.Check.String() == "liveness"; stuck != c.stuck ||
-			!stuck && r.Status != lab.Pass {
+			(!stuck && r.Status != lab.Pass) {
 			t.Errorf("%s: %s %+v, want a violation of liveness: %v", c.name, r.Status, r.Violation, c.stuck)
 		}
 	}

@@ -68,7 +68,7 @@ func spellOut(d *Setting, c *client.Config, quoted map[string]string) {
 // scenario without those keys.
 func laterDefaults(settings []Setting) map[settingID]bool {
 	first := slices.DeleteFunc(slices.Clone(settings), func(d Setting) bool {
-		return !isFirst(d) || d.Table == "" && d.Key == "name" // a file cannot set the empty name
+		return !isFirst(d) || (d.Table == "" && d.Key == "name") // a file cannot set the empty name
 	})
 	s, err := Of(first)
 	if err != nil {

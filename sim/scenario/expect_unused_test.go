@@ -56,7 +56,7 @@ fault = [
 		}
 		errs, _ := problemsOf(inputOfText(t, text+"by_hand_after = 100"))
 		isRejected := len(errs) == 1 && strings.HasPrefix(errs[0].Text, "expect."+key)
-		if applies && errs != nil || !applies && !isRejected {
+		if (applies && errs != nil) || (!applies && !isRejected) {
 			t.Errorf("expect.%s with manual steps: got %v, want an error: %v", key, errs, !applies)
 		}
 	}

@@ -21,7 +21,7 @@ func TestGeneratedLanesFitABlockingDisk(t *testing.T) {
 			c := &s.ForSeed(seed).Cluster
 			blocks := c.Server.SyncsBlock
 			for _, own := range c.Own {
-				blocks = blocks || own.SyncsBlock != nil && *own.SyncsBlock
+				blocks = blocks || (own.SyncsBlock != nil && *own.SyncsBlock)
 			}
 			if !blocks || c.Client.Arrivals.Rate == 0 {
 				continue

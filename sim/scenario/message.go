@@ -90,7 +90,7 @@ var endpointsKind = toml.TableOf([]toml.Field[endpoints]{
 	toml.Required(toml.Key("to", "", "the receiver", party,
 		func(w *endpoints) *network.Party { return &w.to })),
 }, func(r *toml.Reader, n *toml.Node, w *endpoints) bool {
-	if w.from == w.to || w.from.Client != 0 && w.to.Client != 0 {
+	if w.from == w.to || (w.from.Client != 0 && w.to.Client != 0) {
 		return r.Reject(n.Child("to"),
 			"a message must go between two different servers, or between a client and a server")
 	}

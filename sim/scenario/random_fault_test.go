@@ -83,8 +83,8 @@ func (w *fileBuilder) target(f *fault.Fault, verb faultverb.Row) {
 	}
 	kind := fault.TargetKind(rapid.IntRange(1, 5).Draw(w.t, "kind"))
 	idle := f.Do == record.Restart || f.Do == record.Resume || // such a target never matches
-		f.Do == record.Stand && kind == fault.Leader
-	if kind == fault.Random || kind != fault.Named && !idle {
+		(f.Do == record.Stand && kind == fault.Leader)
+	if kind == fault.Random || (kind != fault.Named && !idle) {
 		f.Node = fault.Target{Kind: kind}
 	}
 	w.line("node = %q", f.Node)

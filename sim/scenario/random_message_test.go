@@ -35,7 +35,7 @@ func (w *fileBuilder) message() {
 		e.Since = vtime.Time(since)
 		w.line("since = %q", since)
 	}
-	if e.Do == network.Delay || e.Do == network.Copy && w.include("by") {
+	if e.Do == network.Delay || (e.Do == network.Copy && w.include("by")) {
 		e.By = w.duration("by", 1)
 		w.line("by = %q", e.By)
 	}

@@ -103,5 +103,5 @@ func (w *fileBuilder) switches(key string, on *bool, within *world.Range) {
 func (w *fileBuilder) mayDraw(k fault.Kind) bool {
 	c := &w.want.Cluster
 	leases := c.Server.Reads == server.ReadLease
-	return !leases || k != fault.Kind(record.ClockJump) && (k != fault.Kind(record.ClockDrift) || c.Rho > 0)
+	return !leases || (k != fault.Kind(record.ClockJump) && (k != fault.Kind(record.ClockDrift) || c.Rho > 0))
 }

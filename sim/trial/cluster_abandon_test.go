@@ -162,7 +162,7 @@ func appendUnderFaults(t *rapid.T, c *trial.Cluster) {
 	for key := range keys {
 		value, outcome := c.Get("c3", fmt.Sprint(key))
 		for i := key; i < appends && outcome.Answered(); i += keys {
-			if n := strings.Count(value, fmt.Sprintf("<%d>", i)); n > 1 || n == 0 && isAcknowledged[i].Load() {
+			if n := strings.Count(value, fmt.Sprintf("<%d>", i)); n > 1 || (n == 0 && isAcknowledged[i].Load()) {
 				t.Fatalf("append %d took effect %d times", i, n)
 			}
 		}

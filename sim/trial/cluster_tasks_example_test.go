@@ -69,8 +69,8 @@ func leasedLock(t *testing.T, fences bool) {
 				return
 			}
 			pause()
-			if fences && c.CompareAndSet(me, "list", mine, mine+me) == record.OK ||
-				!fences && c.Write(me, "list", mine+me) == record.OK {
+			if (fences && c.CompareAndSet(me, "list", mine, mine+me) == record.OK) ||
+				(!fences && c.Write(me, "list", mine+me) == record.OK) {
 				added = append(added, me)
 			}
 		}

@@ -49,7 +49,7 @@ func (s *adapter) setTimers(before *guest.View, in *raft.Input, out *raft.Output
 	restarted := now.Role != before.Role || now.CurrentTerm != before.CurrentTerm
 	switch {
 	case now.Role == raft.Leader:
-		if restarted || in.Type == raft.Timeout && in.Timer == raft.HeartbeatTimer {
+		if restarted || (in.Type == raft.Timeout && in.Timer == raft.HeartbeatTimer) {
 			out.Arm |= 1 << raft.HeartbeatTimer
 		}
 		return

@@ -92,7 +92,7 @@ func (s *store) install(from *snapshot) {
 
 func (s *store) addSnapshot(one *snapshot) {
 	newer := func(o *snapshot) bool {
-		return o.Term > one.Term || o.Term == one.Term && o.Index > one.Index
+		return o.Term > one.Term || (o.Term == one.Term && o.Index > one.Index)
 	}
 	at := 0
 	for at < len(s.snapshots) && newer(s.snapshots[at]) {

@@ -92,7 +92,7 @@ func (s *node) countProbeGrant(from raft.ServerID, out *raft.Output) {
 // hasActiveLeader reports whether the server is the leader, or has recently heard from a leader
 // other than the given candidate.
 func (s *node) hasActiveLeader(candidate raft.ServerID) bool {
-	return s.role == raft.Leader || s.hearsLeader && s.knownLeader != candidate
+	return s.role == raft.Leader || (s.hearsLeader && s.knownLeader != candidate)
 }
 
 // checkQuorum makes the leader step down if no majority has responded for an election timeout.

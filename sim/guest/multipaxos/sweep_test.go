@@ -37,7 +37,7 @@ func TestLimitOnLogEntries_IsAnError(t *testing.T) {
 	for metric, isMeasured := range map[string]bool{"resent": false, "entries": false, "writes": true} {
 		limit := "expect.max_cost." + metric + " = 1\n"
 		_, err := scenario.Parse("limit.toml", []byte(limit+"protocol = 'multipaxos'"))
-		if (err == nil) != isMeasured || err != nil && !strings.Contains(err.Error(), "has no effect") {
+		if (err == nil) != isMeasured || (err != nil && !strings.Contains(err.Error(), "has no effect")) {
 			t.Errorf("%s: got the error %v", metric, err)
 		}
 		// A study must be able to vary the protocol.

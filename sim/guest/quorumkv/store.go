@@ -15,7 +15,7 @@ type record struct {
 // isNewerThan orders the records of a key. Concurrent writes may choose the same version, so the
 // value breaks ties.
 func (r record) isNewerThan(other record) bool {
-	return r.Version > other.Version || r.Version == other.Version && r.Value > other.Value
+	return r.Version > other.Version || (r.Version == other.Version && r.Value > other.Value)
 }
 
 // A store holds the newest record of each key in memory, and all records in a log file.

@@ -125,7 +125,7 @@ func (l sectionList) each(id byte, read func(*reader)) (ok bool) {
 	for count := r.number(); count > 0 && !r.failed; count-- {
 		read(&r)
 	}
-	return l.body(id) == nil || !r.failed && len(r.rest) == 0
+	return l.body(id) == nil || (!r.failed && len(r.rest) == 0)
 }
 
 // signatures returns the function types of the type section.

@@ -69,7 +69,7 @@ func (p *program) checkInterface() error {
 	}
 
 	required := requiredTyped
-	if p.isBlackBox() || functions["start"] == nil && functions["on_message"] != nil {
+	if p.isBlackBox() || (functions["start"] == nil && functions["on_message"] != nil) {
 		required = requiredBlackBox
 	}
 	for _, name := range required {

@@ -190,7 +190,7 @@ type scannedFunction struct {
 // it makes only tail calls, to functions that either have that point or call nothing.
 func (f *scannedFunction) needsFirstPoint(all []scannedFunction) bool {
 	return f.calls || slices.ContainsFunc(f.tailCalls, func(i uint64) bool {
-		return i >= uint64(len(all)) || !all[i].calls && len(all[i].tailCalls) > 0
+		return i >= uint64(len(all)) || (!all[i].calls && len(all[i].tailCalls) > 0)
 	})
 }
 

@@ -30,7 +30,7 @@ func withoutOmitted(lines []string) []string {
 	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
 		path, _, _ := strings.Cut(line, "=")
 		option, isOption := strings.CutPrefix(path, "Options.")
-		return slices.Contains(omittedFields, path) || isOption && !slices.Contains(passedOptions, option)
+		return slices.Contains(omittedFields, path) || (isOption && !slices.Contains(passedOptions, option))
 	})
 }
 

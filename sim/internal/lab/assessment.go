@@ -107,7 +107,7 @@ func (l *Lab) verdicts(s *scenario.Scenario, r *Result) []Verdict {
 	}
 
 	status := l.checker.Status(check.Assertion)
-	if status == check.Violated || status == check.Undecided && r.Violation == nil {
+	if status == check.Violated || (status == check.Undecided && r.Violation == nil) {
 		all = append(all, Verdict{check.Assertion, status, 1})
 	}
 	return all

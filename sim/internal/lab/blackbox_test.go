@@ -62,7 +62,7 @@ func bootPrimary(s *guest.Start, host guest.Host, roles bool) guest.BlackBox {
 }
 
 func (b *primaryBox) Submit(request uint64, command string) {
-	if b.ID != 1 || b.last == 20 && slices.Contains(b.Settings, guest.Setting{Name: "bug", Value: "stall"}) {
+	if b.ID != 1 || (b.last == 20 && slices.Contains(b.Settings, guest.Setting{Name: "bug", Value: "stall"})) {
 		b.Reject(request)
 		return
 	}
@@ -376,7 +376,7 @@ guest.settings.bug = %q`
 		}
 		r := new(lab.Lab).Run(s, 1, func(*record.Record) {})
 		stalled := r.Violation != nil && r.Violation.Check.String() == "keeps_committing"
-		if stalled != test.fails || !stalled && r.Status != lab.Pass {
+		if stalled != test.fails || (!stalled && r.Status != lab.Pass) {
 			t.Errorf("%+v: got %v with %+v, want keeps_committing violated if it fails, and otherwise a pass",
 				test, r.Status, r.Violation)
 		}

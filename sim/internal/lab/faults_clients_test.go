@@ -166,7 +166,7 @@ func TestEachClientUsesTheLeaderThatItReaches(t *testing.T) {
 	shows(t, "minority-read-index", func(all recordedRun, _ *Result) string {
 		during := all.during(2*vtime.Second, 5*vtime.Second)
 		for _, r := range slices.Concat(during.of(record.Invoked), during.of(record.Retried)) {
-			if r.Client == 1 && r.Server != 1 || r.Client == 2 && r.Server < 3 {
+			if (r.Client == 1 && r.Server != 1) || (r.Client == 2 && r.Server < 3) {
 				return fmt.Sprintf("c%d sent a request to %v, across the partition", r.Client, r.Server)
 			}
 		}

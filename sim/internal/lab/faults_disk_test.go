@@ -267,7 +267,7 @@ func TestCrash_BeforeSyncLosesWrite(t *testing.T) {
 			if diskOf(&all[at]) != durable {
 				t.Fatalf("write %d: n2 restarted with %+v, want the durable %+v", nth, diskOf(&all[at]), durable)
 			}
-			if write.Index != 0 && durable.last >= write.Index || write.Term > durable.term+1 {
+			if (write.Index != 0 && durable.last >= write.Index) || write.Term > durable.term+1 {
 				t.Fatalf("write %d (%+v) does not follow the durable state %+v, want it lost in the crash",
 					nth, write, durable)
 			}

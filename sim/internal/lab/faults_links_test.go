@@ -100,7 +100,7 @@ func TestLinkFault_AffectsConfiguredFractionOfMessages(t *testing.T) {
 				switch {
 				case exposed && v.affected(l):
 					hit++
-				case exposed && v.rate == 100 || !l.unaffected():
+				case (exposed && v.rate == 100) || !l.unaffected():
 					t.Fatalf("%s, seed %d: got the message %+v, want it to be affected only as the fault specifies",
 						fault, seed, l)
 				}
@@ -128,7 +128,7 @@ func near(got, want, total int) bool {
 func TestCut_DropsOnlyMessagesOnCutLinks(t *testing.T) {
 	parted := func(left, right raft.ServerSet) func(from, to raft.ServerID) bool {
 		return func(from, to raft.ServerID) bool {
-			return left.Has(from) && right.Has(to) || right.Has(from) && left.Has(to)
+			return (left.Has(from) && right.Has(to)) || (right.Has(from) && left.Has(to))
 		}
 	}
 	for i, test := range []struct {
@@ -146,7 +146,7 @@ func TestCut_DropsOnlyMessagesOnCutLinks(t *testing.T) {
 		{`"partition", groups = [["n2", "n1"], ["n1", "n3"]]`, func(from, to raft.ServerID) bool {
 			rest := raft.SetOf(4, 5)
 			side := raft.SetOf(1, 2, 3)
-			return parted(rest, side)(from, to) || from+to == 5 && (from == 2 || from == 3)
+			return parted(rest, side)(from, to) || (from+to == 5 && (from == 2 || from == 3))
 		}},
 	} {
 		fault := fmt.Sprintf(`{at = "1s", do = %s, %s`, test.fault, ends[i%2])
@@ -154,7 +154,7 @@ func TestCut_DropsOnlyMessagesOnCutLinks(t *testing.T) {
 		linkRuns(t, fault, func(seed uint64, l *sentMessage) {
 			inFlight := inForce(l.sent.Add(latency)) && !inForce(l.sent)
 			switch {
-			case !test.cuts(l.from, l.to) || !inForce(l.sent) && !inFlight:
+			case !test.cuts(l.from, l.to) || (!inForce(l.sent) && !inFlight):
 				if !l.unaffected() {
 					t.Fatalf("%s, seed %d: got the message %+v, want it delivered once and on time", fault, seed, l)
 				}

@@ -50,7 +50,7 @@ func TestSlowCPU_DelaysStepsWithoutLosingMessages(t *testing.T) {
 			if l.sent > instant(2*vtime.Second) {
 				continue
 			}
-			if l.lost != 0 || len(l.arrived) != 1 || l.to != 1 && l.arrived[0] != l.sent.Add(latency) {
+			if l.lost != 0 || len(l.arrived) != 1 || (l.to != 1 && l.arrived[0] != l.sent.Add(latency)) {
 				t.Fatalf("seed %d: got the message %+v, want it delivered once, and late only to n1", seed, l)
 			}
 			if l.arrived[0] != l.sent.Add(latency) {

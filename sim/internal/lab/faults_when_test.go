@@ -62,9 +62,9 @@ func (a recordedRun) indexOfMatch(c coverage.Condition) int {
 	for i := range a {
 		watch.Observe(&a[i])
 		made := watch.Current()
-		if !made.Has(c.What) || c.Server != raft.None && !slices.Contains(a[i:i+1].at(c.Server), a[i]) &&
-			!(a[i].Kind == record.Lost && a[i].Server == c.Server) ||
-			c.Client != 0 && a[i].Client != c.Client {
+		if !made.Has(c.What) || (c.Server != raft.None && !slices.Contains(a[i:i+1].at(c.Server), a[i]) &&
+			!(a[i].Kind == record.Lost && a[i].Server == c.Server)) ||
+			(c.Client != 0 && a[i].Client != c.Client) {
 			continue
 		}
 		if left--; left == 0 {

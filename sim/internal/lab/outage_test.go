@@ -93,7 +93,7 @@ func TestUnavailableLineNeedsAnOutage(t *testing.T) {
 	} {
 		r := runFigure(t, test.name, test.set...)
 		got := r.unavailableText()
-		if r.Unavailable == 0 || (got == "") != (test.waits == 0) || got != "" && r.outage.Waits != test.waits {
+		if r.Unavailable == 0 || (got == "") != (test.waits == 0) || (got != "" && r.outage.Waits != test.waits) {
 			t.Errorf("%s %q: got %q for %+v, want %d waits", test.name, test.set, got, r.outage, test.waits)
 		}
 		golden.Printf(t, "%s: %q", test.name, got)

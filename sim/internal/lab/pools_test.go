@@ -114,7 +114,7 @@ func TestRetriesSustainTheSpike(t *testing.T) {
 	recovers := func(seed uint64, set ...string) (hasRecovered bool) {
 		new(Lab).Run(figureCase(t, "spike", set...).Scenario, seed, func(r *record.Record) {
 			isAnswer := r.Kind == record.Returned && r.Action != record.OpenSession && r.Outcome.Answered()
-			hasRecovered = hasRecovered || isAnswer && r.At.Sub(0) > 8*vtime.Second
+			hasRecovered = hasRecovered || (isAnswer && r.At.Sub(0) > 8*vtime.Second)
 		})
 		return hasRecovered
 	}
@@ -234,7 +234,7 @@ func checkLoad(t *rapid.T, l *Lab, load world.Load, sent []record.Record) {
 		}
 		due := metrics.DueAt(&r)
 		mayBeStartup := due <= l.world.Client(r.Client).FirstSent // which postpones the time due
-		if due < start || stop != 0 && due >= stop && !mayBeStartup {
+		if due < start || (stop != 0 && due >= stop && !mayBeStartup) {
 			t.Fatalf("a request of c%d is due at %v, want %v to %v", r.Client, due, start, stop)
 		}
 		if load.IsPreload && slices.Contains(keys, r.Key) {

@@ -50,7 +50,7 @@ func TestGeneratedScenariosPass(t *testing.T) {
 			waived++
 			hasReason := s.Cluster.Excuse().Why != "" || leaders&^core != 0 || damaged
 			// Disks that fill up under load after healing also stop the commits.
-			mayBeWaived := e.Check == check.Liveness || e.Check == check.KeepsCommitting && damaged
+			mayBeWaived := e.Check == check.Liveness || (e.Check == check.KeepsCommitting && damaged)
 			if !mayBeWaived || !hasReason {
 				t.Fatalf("a check was waived without a reason: %+v", e)
 			}

@@ -86,7 +86,7 @@ func TestHashicorpLeaderStepsDownAfterItsLease(t *testing.T) {
 			text := `fault = [{at = "3s", ` + c.fault + "}]" + hashicorpTimers + steadyLoad
 			events, _ := recordsOf(t, text, seed, record.BecameFollower)
 			at := slices.IndexFunc(events, func(r record.Record) bool { return r.Server == 1 })
-			if (at >= 0) != c.stepsDown || at >= 0 && events[at].At.Sub(0) > 3510*vtime.Millisecond {
+			if (at >= 0) != c.stepsDown || (at >= 0 && events[at].At.Sub(0) > 3510*vtime.Millisecond) {
 				t.Errorf("%s, seed %d: role changes %v; want n1 to step down by 3.51s: %v",
 					c.fault, seed, events, c.stepsDown)
 			}

@@ -79,8 +79,8 @@ func (a recordedRun) of(kind record.Kind) recordedRun {
 // at returns the records of the given server, including the messages delivered to it.
 func (a recordedRun) at(id raft.ServerID) recordedRun {
 	return a.where(func(r *record.Record) bool {
-		return r.Kind == record.Delivered && r.Peer == id ||
-			r.Kind != record.Delivered && r.Kind != record.Lost && r.Server == id
+		return (r.Kind == record.Delivered && r.Peer == id) ||
+			(r.Kind != record.Delivered && r.Kind != record.Lost && r.Server == id)
 	})
 }
 

@@ -348,7 +348,7 @@ func TestChaos_SamplesEveryOptionCombination(t *testing.T) {
 		duplicated[c.Network.Duplicate]++
 	}
 	for m, times := range drawn {
-		if m.reads == server.ReadLease && m.stay != "all" || times < 25 {
+		if (m.reads == server.ReadLease && m.stay != "all") || times < 25 {
 			t.Errorf("%+v was sampled %d times, want at least 25, and leases only with CheckQuorum on all servers",
 				m, times)
 		}

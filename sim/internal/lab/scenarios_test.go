@@ -169,7 +169,7 @@ func TestScenario_Bridge(t *testing.T) {
 		cut := all.during(500*ms, 4500*ms)
 		heard := map[bool]int{}
 		for _, r := range cut.of(record.Delivered) {
-			if left.Has(r.Server) && right.Has(r.Peer) || right.Has(r.Server) && left.Has(r.Peer) {
+			if (left.Has(r.Server) && right.Has(r.Peer)) || (right.Has(r.Server) && left.Has(r.Peer)) {
 				return fmt.Sprintf("n%d received a message from n%d across the partition", r.Peer, r.Server)
 			}
 			if r.Server == 3 {
@@ -361,7 +361,7 @@ func TestScenario_WAN(t *testing.T) {
 			to := region[l.to-1]
 			for _, arrived := range l.arrived {
 				took := arrived.Sub(l.sent)
-				if took < far[from][to] || from == to && took > ms {
+				if took < far[from][to] || (from == to && took > ms) {
 					return fmt.Sprintf("a message from n%d to n%d took %v, "+
 						"want at least %v, and at most 1ms within a region", l.from, l.to, took, far[from][to])
 				}

@@ -50,7 +50,7 @@ func TestScriptExpectations(t *testing.T) {
 		for _, e := range r.UnmetExpectations {
 			got = append(got, strings.TrimPrefix(e.Key, "workload.script"))
 		}
-		if !slices.Equal(got, test.unmet) || r.Status != Pass && r.Status != Unmet {
+		if !slices.Equal(got, test.unmet) || (r.Status != Pass && r.Status != Unmet) {
 			t.Errorf("%s: status %s with %q, want %q", test.name, r.Status, got, test.unmet)
 		}
 		for _, message := range r.Unmet {

@@ -206,7 +206,7 @@ func (w *partitionWatch) observe(r *record.Record) {
 		w.truncated = w.truncated.With(r.Server)
 	case record.BecameFollower:
 		if r.Server == 1 {
-			w.steppedDown = w.steppedDown || w.cut && r.Term == 1
+			w.steppedDown = w.steppedDown || (w.cut && r.Term == 1)
 			w.followed = w.followed || w.healed
 		}
 	}

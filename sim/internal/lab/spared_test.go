@@ -37,7 +37,7 @@ func TestVerdict_ListsSkippedFaultTargets(t *testing.T) {
 		s := parse(t, "f", load+test.faults+"]\n")
 		r := new(Lab).Run(s, 1, nil)
 		got := strings.Join(r.Spared, "\n")
-		if len(r.Spared) != min(len(test.want), 1) || test.want != "" && sparedIn(got, s) != test.want {
+		if len(r.Spared) != min(len(test.want), 1) || (test.want != "" && sparedIn(got, s) != test.want) {
 			t.Errorf("%s\ngot %q, want %s", test.faults, got, test.want)
 		}
 		golden.Printf(t, "%s\n\t%q", test.faults, got)

@@ -160,7 +160,7 @@ func misses(l *Lab, s *scenario.Scenario, minSeeds, maxSeeds uint64) (missing st
 	l.Unread = withMarks
 	l.Unread.Marks = len(s.Expect.Sometimes) == 0
 	var all coverage.Counts
-	for seed := uint64(1); seed <= minSeeds || seed <= maxSeeds && missing != ""; seed++ {
+	for seed := uint64(1); seed <= minSeeds || (seed <= maxSeeds && missing != ""); seed++ {
 		r := l.Run(s, seed, nil)
 		if !FoundNothing(&r) {
 			return string(r.Status)

@@ -87,7 +87,7 @@ func TestWeightedIndexFollowsTheWeights(t *testing.T) {
 	}
 	for i, count := range counts {
 		want := int(weights[i]) * trials / 6
-		if want == 0 && count != 0 || count < want-600 || count > want+600 {
+		if (want == 0 && count != 0) || count < want-600 || count > want+600 {
 			t.Errorf("index %d came %d times of %d, want about %d", i, count, trials, want)
 		}
 	}

@@ -35,7 +35,7 @@ func layerOf(path string) (top string, layer int) {
 	for i, dirs := range layers {
 		for _, dir := range dirs {
 			dir = packagePath(dir)
-			contains := path == dir || dir != "sim/internal" && strings.HasPrefix(path, dir+"/")
+			contains := path == dir || (dir != "sim/internal" && strings.HasPrefix(path, dir+"/"))
 			if contains && len(dir) > len(top) {
 				top = dir
 				layer = i + 1

@@ -216,6 +216,24 @@ func isHidden(init ast.Stmt, conditions []ast.Node) bool {
 	return true
 }
 
+// findBareConjunctions reports each && that is an operand of || and has no parentheses.
+func findBareConjunctions(r *sourcePackage) (violations []string) {
+	for _, f := range r.files {
+		for n := range ast.Preorder(f.syntax) {
+			or, isBinary := n.(*ast.BinaryExpr)
+			if !isBinary || or.Op != token.LOR {
+				continue
+			}
+			for _, operand := range []ast.Expr{or.X, or.Y} {
+				if and, isBinary := operand.(*ast.BinaryExpr); isBinary && and.Op == token.LAND {
+					violations = append(violations, r.format(and.Pos(), "&& inside || without parentheses"))
+				}
+			}
+		}
+	}
+	return violations
+}
+
 // findUncommented reports exported names and packages that have no doc comment.
 func findUncommented(r *sourcePackage) (violations []string) {
 	documented := false
@@ -397,6 +415,11 @@ var snippets = []snippet{
 	{"header", "raft/a.go", "func f(a struct{ n int }) { if a.n = 1; a.n > 0 { } }", ""},
 	{"header", "raft/a.go", "func f(a int) { switch a++; { case a > 0: } }", ""},
 	{"header", "raft/a.go", "func f(b int) { if a := 1; b > 0 { f(a) } }", ""},
+
+	{"parentheses", "raft/a.go", "func f(a, b, c bool) bool { return a || b && c }", "without parentheses"},
+	{"parentheses", "raft/a_test.go", "func f(a, b, c bool) bool { return a && b || c }", "without parentheses"},
+	{"parentheses", "raft/a.go", "func f(a, b, c bool) bool { return a || (b && c) }", ""},
+	{"parentheses", "raft/a.go", "func f(a, b, c bool) bool { return (a || b) && c }", ""},
 
 	{"comment", "raft/a.go", "func F() {}", "what F is"},
 	{"comment", "raft/a.go", "// F is.\nfunc F() {}", ""},

@@ -53,7 +53,7 @@ func Decimal(n, unit int64, digits int, trimZeros bool) string {
 	whole += rest / power
 	rest = rest % power
 	text := strconv.FormatInt(whole, 10)
-	if digits == 0 || trimZeros && rest == 0 {
+	if digits == 0 || (trimZeros && rest == 0) {
 		return text
 	}
 	fraction := strconv.FormatInt(power+rest, 10)[1:]

@@ -79,5 +79,5 @@ func (k Key) Compare(other Key) int {
 
 // Before reports whether k is ordered before other.
 func (k Key) Before(other Key) bool {
-	return k.At < other.At || k.At == other.At && k.order < other.order
+	return k.At < other.At || (k.At == other.At && k.order < other.order)
 }

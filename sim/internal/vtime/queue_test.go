@@ -160,7 +160,7 @@ func (m *queueMachine) Check(t *rapid.T) {
 // a Peek takes a different code path.
 func (m *queueMachine) Peek(t *rapid.T) {
 	got, ok := m.queue.Peek()
-	if ok != (len(m.sorted) > 0) || ok && got != m.sorted[0] {
+	if ok != (len(m.sorted) > 0) || (ok && got != m.sorted[0]) {
 		t.Fatalf("Peek gives %v, %v; the sorted slice is %v", got, ok, m.sorted)
 	}
 }

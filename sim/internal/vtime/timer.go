@@ -79,7 +79,7 @@ func (t *Timer) schedule(q *Queue, source uint32, handle uint32) {
 		panic(fmt.Sprintf("vtime: the event of timer %d at %d ns was never passed to Timer.Pop",
 			source, int64(t.scheduled)))
 	}
-	if t.deadline == Never || t.pending && t.scheduled <= t.deadline {
+	if t.deadline == Never || (t.pending && t.scheduled <= t.deadline) {
 		return
 	}
 	t.pending = true

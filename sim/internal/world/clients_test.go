@@ -71,7 +71,7 @@ func TestClient_TimesOutIfServerStaysDown(t *testing.T) {
 			}
 			gaveUp++
 			rejected = rejected || r.Outcome == record.Rejected
-			invalid := r.Outcome.Answered() || route == client.KnownLeader && r.Outcome != record.Rejected
+			invalid := r.Outcome.Answered() || (route == client.KnownLeader && r.Outcome != record.Rejected)
 			if invalid || r.At != invoked.At.Add(vtime.Second) {
 				t.Errorf("request sent at %v: got %+v, want it to give up after 1s", invoked.At, r)
 			}
@@ -101,7 +101,7 @@ func TestACrashClosesConnections(t *testing.T) {
 				}
 			}
 		}
-		if do == record.Crash && closed < 50 || do == record.PowerLoss && closed > 0 || answered == 0 {
+		if (do == record.Crash && closed < 50) || (do == record.PowerLoss && closed > 0) || answered == 0 {
 			t.Errorf("%v: got %d closed connections and %d responses in flight; "+
 				"want some responses, and 50 or more closed connections after a crash but none after a power loss",
 				do, closed, answered)

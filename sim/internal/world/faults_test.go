@@ -165,7 +165,7 @@ func TestCutsKeepMessagesFromArriving(t *testing.T) {
 				name, len(came), test.back)
 		}
 		for _, r := range during.of(record.Lost) {
-			cut := there(&r) || test.back && back(&r)
+			cut := there(&r) || (test.back && back(&r))
 			if !cut || r.Text != network.LinkCut.String() {
 				t.Errorf("%s: got loss %+v, want losses only because of the cut", name, r)
 			}

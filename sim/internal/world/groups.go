@@ -22,7 +22,7 @@ func (s groupEnv) IsUp(id raft.ServerID) bool {
 
 func (s groupEnv) IsStalled(id raft.ServerID, disk bool) bool {
 	return s.cluster.servers[id].State() == server.Paused ||
-		disk && s.faults.Last(record.StallDisk, id) != nil
+		(disk && s.faults.Last(record.StallDisk, id) != nil)
 }
 
 func (s groupEnv) Sync(id raft.ServerID, draw random.Occasion) vtime.Duration {

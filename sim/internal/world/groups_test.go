@@ -36,7 +36,7 @@ func TestGroupsShareTheFaultsOfTheirMachines(t *testing.T) {
 			t.Fatalf("%v: all groups gained a leader %d times, want %d", test.fault.Do, len(led), test.led)
 		}
 		last := led[len(led)-1]
-		if last.Count != 300 || last.Bound > 1200*ms || test.led == 2 && last.Bound < 100*ms {
+		if last.Count != 300 || last.Bound > 1200*ms || (test.led == 2 && last.Bound < 100*ms) {
 			t.Errorf("%v: %d groups had a leader after %v, want 300 within 1.2s (and 100ms or more after a failover)",
 				test.fault.Do, last.Count, last.Bound)
 		}
@@ -51,7 +51,7 @@ func TestInbox_DropsMessagesOlderThanGiveUp(t *testing.T) {
 		config.Network.GiveUp = limit
 		records, _ := run(t, config, 1)
 		late := records.of(record.Lost).where(func(r *record.Record) bool { return r.Text == frozen.LostInInbox })
-		if most := 20; limit == 0 && len(late) > 0 || limit > 0 && (len(late) < 10 || len(late) > most) {
+		if most := 20; (limit == 0 && len(late) > 0) || (limit > 0 && (len(late) < 10 || len(late) > most)) {
 			t.Errorf("limit %v: got %d dropped messages, want 0 without a limit and 10 to 20 with one",
 				limit, len(late))
 		}

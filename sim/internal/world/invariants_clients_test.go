@@ -183,7 +183,7 @@ func (w *simChecker) observeTimeouts(q *requestModel, r *record.Record) {
 		w.fail(r, "connection closed without a crash or truncation, or with a known outcome")
 	}
 	if client.Retry == 0 && r.Text == "" {
-		if waited > client.Timeout || r.Outcome == record.Unknown && waited < client.Timeout && !mayAbandon {
+		if waited > client.Timeout || (r.Outcome == record.Unknown && waited < client.Timeout && !mayAbandon) {
 			w.fail(r, "client waited past its timeout or timed out early")
 		}
 	}

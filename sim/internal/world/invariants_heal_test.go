@@ -80,7 +80,7 @@ func (w *simChecker) observeHealed(r *record.Record) {
 			w.fail(r, "fault expired in the second phase")
 		}
 	case record.Restarted, record.Resumed:
-		if !h.Servers.Has(r.Server) || r.Event != h.Event && !h.failing.Has(r.Server) {
+		if !h.Servers.Has(r.Server) || (r.Event != h.Event && !h.failing.Has(r.Server)) {
 			w.fail(r, "unhealed server recovered, or healed server recovered late")
 		}
 	case record.Lost:

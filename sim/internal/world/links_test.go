@@ -173,7 +173,7 @@ func TestMessages_KeepOrderOnlyOnFIFOLinks(t *testing.T) {
 				last[link] = r.Number
 			}
 		}
-		if fifo && overtaken > 0 || !fifo && overtaken < 100 {
+		if (fifo && overtaken > 0) || (!fifo && overtaken < 100) {
 			t.Errorf("fifo %v: got %d reordered messages, want 0 with FIFO and at least 100 without",
 				fifo, overtaken)
 		}

@@ -47,7 +47,7 @@ func (n *nemesis) stop(seed uint64) {
 // instead.
 func (n *nemesis) drawsBefore(next vtime.Event, exists bool) bool {
 	at := n.Next()
-	return !exists || at < next.At || at == next.At && next.Class() != vtime.ClassFault
+	return !exists || at < next.At || (at == next.At && next.Class() != vtime.ClassFault)
 }
 
 // draw returns new random faults, omitting any that would begin at or after the time end. The

@@ -70,7 +70,7 @@ func TestRunUntil_StopsAfterAnyEvent(t *testing.T) {
 		for event := uint64(1); event <= lastRecord(whole).Event+1; event++ {
 			records, got := runUntilInto(buffer, &c, config, 7, afterEvent(event))
 			wantSame(t, records, whole.through(event))
-			if over := event >= lastRecord(whole).Event; over != (got == ending) || !over && got != 0 {
+			if over := event >= lastRecord(whole).Event; over != (got == ending) || (!over && got != 0) {
 				t.Fatalf("stop after event %d of %d: got ending %q, want %q at the last event and none before",
 					event, lastRecord(whole).Event, got, ending)
 			}

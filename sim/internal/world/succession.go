@@ -41,7 +41,7 @@ type news struct {
 func (s *succession) reset(config *Config, c *cluster, sink record.Sink) record.Sink {
 	*s = succession{cluster: c}
 	s.isWatched = config.Client.Route == client.Challenge ||
-		config.Nemesis != nil && config.Nemesis.Kinds[fault.Churn] > 0
+		(config.Nemesis != nil && config.Nemesis.Kinds[fault.Churn] > 0)
 	if c.blackBoxes && config.Server.HidesRoles() {
 		shortest, _ := config.Server.ElectionTimeout.Bounds()
 		s.guess = newLeaderGuess(c.identities.Len(), vtime.Duration(shortest))
@@ -70,7 +70,7 @@ func (s *succession) observe(r *record.Record) {
 	case record.Invoked:
 		s.isWriting[r.Client] = operation.Of(r.Action).IsChange()
 	case record.Returned:
-		s.news.acknowledged = s.news.acknowledged || s.isWriting[r.Client] && r.Outcome.Answered()
+		s.news.acknowledged = s.news.acknowledged || (s.isWriting[r.Client] && r.Outcome.Answered())
 	case record.SnapshotTaken, record.SnapshotInstalled:
 		s.news.reorganizing = r.Server
 	case record.Written:
@@ -109,7 +109,7 @@ func (s *succession) advance() bool {
 	if s.guess != nil {
 		term = s.guess.term
 	}
-	if term < s.term || term == s.term && id == s.latest {
+	if term < s.term || (term == s.term && id == s.latest) {
 		return false // a lower term is that of a deposed leader that has outlived its successor
 	}
 	if id != s.proven {

@@ -57,7 +57,7 @@ type event struct {
 }
 
 func (e *event) before(other *event) bool {
-	return e.at < other.at || e.at == other.at && e.ordinal < other.ordinal
+	return e.at < other.at || (e.at == other.at && e.ordinal < other.ordinal)
 }
 
 func (b *bare) push(after time.Duration, e event) {

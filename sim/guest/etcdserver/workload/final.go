@@ -15,7 +15,7 @@ import (
 func dropFailedServers() {
 	const minAttempts = 2
 	failed := slices.Clone(clients)
-	for i := 0; len(failed) > *mayFail || len(failed) > 0 && i < minAttempts; i++ {
+	for i := 0; len(failed) > *mayFail || (len(failed) > 0 && i < minAttempts); i++ {
 		time.Sleep(time.Second)
 		failed = slices.DeleteFunc(failed, func(c *etcd.Client) bool {
 			_, err := readAll(c)

@@ -30,7 +30,7 @@ func halfVote() {
 		case isAppend && from == "n3" && to == "n1" && n1Cut.Load():
 			return false
 		}
-		return !n3Cut.Load() || from != "n3" && to != "n3"
+		return !n3Cut.Load() || (from != "n3" && to != "n3")
 	})
 	defer end()
 	disk := &voteDisk{StableStore: n2.stable, failed: make(chan bool, 1)}

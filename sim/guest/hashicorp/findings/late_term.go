@@ -19,7 +19,7 @@ func lateTerm() {
 		if isResponse && from == "n1" && to == "n3" {
 			signalHeard()
 		}
-		return !cut.Load() || from != "n1" && to != "n1"
+		return !cut.Load() || (from != "n1" && to != "n1")
 	})
 	defer end()
 	file := slowFile{make(chan bool), make(chan bool)}

@@ -15,7 +15,7 @@ import (
 func oldLeader() {
 	var cut atomic.Bool
 	n1, n2, n3, end := newCluster(func(from, to raft.ServerID, _ any) bool {
-		return !cut.Load() || from != "n1" && to != "n1"
+		return !cut.Load() || (from != "n1" && to != "n1")
 	})
 	defer end()
 	disk := &termDisk{StableStore: n1.stable, begins: make(chan bool), ends: make(chan bool)}

@@ -19,7 +19,7 @@ func oldLog() {
 			signalOffer()
 			return false
 		}
-		return !cut.Load() || from != "n1" && to != "n1"
+		return !cut.Load() || (from != "n1" && to != "n1")
 	})
 	defer end()
 	start(n1, n2, n3)

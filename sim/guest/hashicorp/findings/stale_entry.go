@@ -16,7 +16,7 @@ func staleEntry() {
 	var cut atomic.Bool
 	failed := make(chan bool, 100)
 	n1, n2, n3, end := newCluster(func(from, to raft.ServerID, message any) bool {
-		if !cut.Load() || from != "n1" && to != "n1" {
+		if !cut.Load() || (from != "n1" && to != "n1") {
 			return true
 		}
 		_, isAppend := message.(*raft.AppendEntriesRequest)

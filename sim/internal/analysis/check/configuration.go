@@ -51,7 +51,7 @@ func overlap(a, b raft.Membership) bool {
 		if voters == 0 {
 			continue
 		}
-		if differByOne(voters, b.Voters) || isJoint(b) && differByOne(voters, b.Outgoing) {
+		if differByOne(voters, b.Voters) || (isJoint(b) && differByOne(voters, b.Outgoing)) {
 			return true
 		}
 	}

@@ -18,7 +18,7 @@ func TestDisabledChecksHideNoGap(t *testing.T) {
 		e := checker.Exemptions()
 		lacksLog := v.commitsUnknown || v.unknownDisks != 0 ||
 			slices.ContainsFunc(v.servers[:], func(s serverView) bool { return s.logUnknown })
-		if lacksLog && !e.Incomplete().Has(CommitVerified) || v.model.unknown && !e.Incomplete().Has(Sessions) {
+		if (lacksLog && !e.Incomplete().Has(CommitVerified)) || (v.model.unknown && !e.Incomplete().Has(Sessions)) {
 			t.Errorf("%s: the exemptions %+v hide a gap", c.name, e)
 		}
 		if lacksLog {

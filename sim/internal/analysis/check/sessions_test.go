@@ -535,7 +535,7 @@ func TestTheModelFollowsAList(t *testing.T) {
 			if got, want := expected.outcome, o.apply(index, &c); got != want {
 				t.Fatalf("entry %d, %+v: %v, want %v", index, c, got, want)
 			}
-			if len(m.sessions) != len(o.open) || len(m.uses) > 4*m.max+4 && m.usesDone > len(m.uses)/2+1 {
+			if len(m.sessions) != len(o.open) || (len(m.uses) > 4*m.max+4 && m.usesDone > len(m.uses)/2+1) {
 				t.Fatalf("%d sessions, want %d; %d uses, %d past", len(m.sessions), len(o.open),
 					len(m.uses), m.usesDone)
 			}

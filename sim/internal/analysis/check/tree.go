@@ -215,7 +215,7 @@ func (t *logTree) ancestor(log prefix, index raft.Index) prefix {
 // hasPrefix reports whether log begins with start.
 func (t *logTree) hasPrefix(log, start prefix) bool {
 	index := t.nodes[start].index
-	return log == start || t.nodes[log].index >= index && t.ancestor(log, index) == start
+	return log == start || (t.nodes[log].index >= index && t.ancestor(log, index) == start)
 }
 
 // firstMissing returns start truncated just after the first of its entries that log lacks. start

@@ -18,7 +18,7 @@ func (c *wholeChecker) isFinal(r *record.Record) bool {
 	case frozen.FreshList: // the operator does not repeat this read
 		return isFenced && !c.claims.StaleReads
 	}
-	return isFenced || c.fence != "" && !c.isReadInRound(r.Key)
+	return isFenced || (c.fence != "" && !c.isReadInRound(r.Key))
 }
 
 // isReadInRound reports whether a final read of the key has been answered since the last fence.

@@ -71,7 +71,7 @@ func (l *workloadLog) wrongReads(failures []linearizability.KeyVerdict) (all []V
 func (l *workloadLog) checkAlone(read *record.Operation) *linearizability.KeyVerdict {
 	h := l.parsed.History
 	h.Requests = slices.DeleteFunc(slices.Clone(h.Requests), func(o record.Operation) bool {
-		return o.Key != read.Key || h.Model.Row(o.Action).IsRead() && o.Number != read.Number
+		return o.Key != read.Key || (h.Model.Row(o.Action).IsRead() && o.Number != read.Number)
 	})
 	first, _ := h.FirstFailure()
 	return first

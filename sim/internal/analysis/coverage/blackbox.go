@@ -74,5 +74,5 @@ func (m Mark) NeedsRoles() bool { return visibleWithRoles.Has(m) }
 
 // shows reports whether the records so far are sufficient to detect m in a run of black boxes.
 func (w *Watch) shows(m Mark) bool {
-	return visibleInBlackBox.Has(m) || w.hasRoles && visibleWithRoles.Has(m)
+	return visibleInBlackBox.Has(m) || (w.hasRoles && visibleWithRoles.Has(m))
 }

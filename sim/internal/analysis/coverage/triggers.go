@@ -97,7 +97,7 @@ func (t *Triggers) count(r *record.Record, m Mark) {
 	before := len(t.met)
 	for i := range t.waiting[m] {
 		w := &t.waiting[m][i]
-		if !w.matches(r) || w.pattern != nil && !w.pattern.MatchString(matchedText(r)) {
+		if !w.matches(r) || (w.pattern != nil && !w.pattern.MatchString(matchedText(r))) {
 			continue
 		}
 		w.remaining--

@@ -166,7 +166,7 @@ func isNemesis(op *edn.Value, hasOpenCall bool) bool {
 	event := op.Get("type").Text
 	name := nameOf(op)
 	isRequest := hasOpenCall || event == "invoke" || functionNamed(name) != "" ||
-		event == "ok" && isClientFunction(name)
+		(event == "ok" && isClientFunction(name))
 	return !isRequest || strings.Contains(strings.ToLower(process), "nemesis")
 }
 

@@ -78,7 +78,7 @@ func (k *keyUse) isBeyond(event uint64) bool {
 // read fills in c.op, as far as the key is checked. A key with a limit may be of a type that has no
 // model, so a call that does not fit its model becomes the limit.
 func (k *keyUse) read(c *jepsenCall, s valueShape) error {
-	if k.isBeyond(c.op.Invoked) || c.function == "read" && k.isBeyond(c.op.Returned) {
+	if k.isBeyond(c.op.Invoked) || (c.function == "read" && k.isBeyond(c.op.Returned)) {
 		// The response is not checked.
 		c.op.Action = record.Get
 		c.op.Key = s.keyOf(c)
@@ -113,7 +113,7 @@ func (h *History) admit(c *jepsenCall, key string, k *keyUse) {
 		n.hasUnknownResult = n.hasUnknownResult || c.succeeded
 		return
 	}
-	if k.isBeyond(c.op.Invoked) || c.succeeded && k.isBeyond(c.op.Returned) {
+	if k.isBeyond(c.op.Invoked) || (c.succeeded && k.isBeyond(c.op.Returned)) {
 		n.Unchecked++
 		n.LeftOut++
 		if h.firstLimit == "" {

@@ -309,7 +309,7 @@ func isPossible(calls []testCall, key int, value string) bool {
 			continue
 		}
 		after, ok := c.apply(value)
-		if c.f == "other" || ok && isPossible(slices.Delete(slices.Clone(calls), i, i+1), key, after) {
+		if c.f == "other" || (ok && isPossible(slices.Delete(slices.Clone(calls), i, i+1), key, after)) {
 			return true
 		}
 	}
@@ -386,11 +386,11 @@ func TestUnmodeledAgainstBruteForce(t *testing.T) {
 		v := verdictFor(t, []byte(file))
 		seen[v.Status]++
 		isExplained := func() bool { return isPossible(calls, 1, "") && isPossible(calls, 2, "") }
-		if isViolated := v.Status == Violated; isViolated == isExplained() || isViolated && !isWrong {
+		if isViolated := v.Status == Violated; isViolated == isExplained() || (isViolated && !isWrong) {
 			t.Fatalf("seed %d: %s\n%s", seed, v.JSON(), file)
 		}
 		calls = slices.DeleteFunc(calls, func(c testCall) bool { return c.f == "other" })
-		if v.Status == Linearizable && !isExplained() || v.Requests.Total+v.LeftOut != len(calls) {
+		if (v.Status == Linearizable && !isExplained()) || v.Requests.Total+v.LeftOut != len(calls) {
 			t.Fatalf("seed %d: requests are ignored: %s\n%s", seed, v.JSON(), file)
 		}
 	}
@@ -447,7 +447,7 @@ func TestEveryRequestIsCheckedOrCounted(t *testing.T) {
 			accepted++
 			v := h.Verdict()
 			if v.Requests.Total+v.Unchecked != want || (v.Unchecked > 0) != (h.Unchecked() != "") ||
-				v.LeftOut > 0 && v.Status == Linearizable {
+				(v.LeftOut > 0 && v.Status == Linearizable) {
 				t.Fatalf("seed %d: want %d requests, got %s\n%s", seed, want, v.JSON(), file)
 			}
 		}

@@ -105,7 +105,7 @@ func TestListsNeedNoSearch(t *testing.T) {
 		last := record.Operation{Action: record.Get, Read: value, Outcome: record.OK, Invoked: 50, Returned: 51}
 		h := History{Model: keymodel.Standard, Requests: append(operations, last), Label: label, Tokens: letters}
 		first, isDecided := h.FirstFailure()
-		if !isDecided || (first == nil) != (want == 0) || first != nil && first.List.Error != want {
+		if !isDecided || (first == nil) != (want == 0) || (first != nil && first.List.Error != want) {
 			t.Errorf("%s: got %+v, decided %t; want the error %d", value, first, isDecided, want)
 		}
 	}

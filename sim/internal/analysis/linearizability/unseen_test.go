@@ -36,7 +36,7 @@ func TestMergedValuesAgreeWithTheDefinition(t *testing.T) {
 		h := History{Model: oracle.Model, Requests: slices.Clone(operations), Label: label}
 		first, isDecided := h.FirstFailure()
 		if (first == nil) != want || !isDecided ||
-			!want && !oracle.FailsFirstAt(operations, first.Answer.Returned) {
+			(!want && !oracle.FailsFirstAt(operations, first.Answer.Returned)) {
 			t.Fatalf("seed %d: verdict %+v, by the definition %t:\n%+v", seed, first, want, operations)
 		}
 	}

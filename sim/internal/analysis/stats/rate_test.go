@@ -96,7 +96,7 @@ func TestIntervalIsTheLeastSuch(t *testing.T) {
 		low := bigFloat(lowText)
 		high := bigFloat(highText)
 		if distanceRatio(failed, runs, low, 1) < 1-1e-6 ||
-			high.Cmp(bigFloat("100")) < 0 && distanceRatio(failed, runs, high, -1) < 1-1e-6 {
+			(high.Cmp(bigFloat("100")) < 0 && distanceRatio(failed, runs, high, -1) < 1-1e-6) {
 			t.Fatalf("%d of %d: %s to %s %% is too narrow", failed, runs, lowText, highText)
 		}
 		low.Add(low, lastDigit(lowText))

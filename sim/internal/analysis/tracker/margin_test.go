@@ -137,13 +137,13 @@ func (w *clusterModel) canElect(stopped raft.ServerSet) bool {
 		in := w.configurations[s.configuration]
 		// Only n1 knows that the configurations are committed.
 		wasVoter := id != 1 && s.configuration > 0 && w.configurations[s.configuration-1].Electors().Has(id)
-		if !able(id) || !in.Electors().Has(id) && !s.leads && !wasVoter {
+		if !able(id) || (!in.Electors().Has(id) && !s.leads && !wasVoter) {
 			continue
 		}
 		var votes raft.ServerSet
 		for j, other := range w.servers {
 			to := raft.ServerID(j + 1)
-			linked := to == id || !w.cut[[2]raft.ServerID{id, to}] && !w.cut[[2]raft.ServerID{to, id}]
+			linked := to == id || (!w.cut[[2]raft.ServerID{id, to}] && !w.cut[[2]raft.ServerID{to, id}])
 			same := w.configurations[other.configuration] == in
 			if able(to) && linked && (same || other.configuration <= s.configuration) {
 				votes = votes.With(to)

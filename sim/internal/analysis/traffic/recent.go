@@ -114,7 +114,7 @@ func (l *Log) collect(
 				Seconds(s.answers.At), l.describe(s.answers))
 		}
 		if link.lines == 0 || link.isApart || description != all[link.current].Description {
-			if link.lines == size.perLink || link.lines > 0 && len(all) >= size.total {
+			if link.lines == size.perLink || (link.lines > 0 && len(all) >= size.total) {
 				link.isFull = true
 				isComplete = false
 				continue

@@ -84,7 +84,7 @@ func TestGuestsThatDoNotReturn(t *testing.T) {
 			calls := 0 // the first call starts the search, unless the guest hangs at startup
 			got := Explore(Scope{Protocol: protocol, Servers: 2, Terms: 1}, Options{Continue: func() bool {
 				calls++
-				return calls == 1 && !early || !test.overdue
+				return (calls == 1 && !early) || !test.overdue
 			}})
 			round.Add(1)
 			if got.Done == test.hangs || (got.Violation == nil) != test.hangs {

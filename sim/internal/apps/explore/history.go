@@ -126,7 +126,8 @@ func (e *event) effects() (all []string) {
 	}
 	if m := after.Membership; m != before.Membership && m.IsJoint() {
 		add("enters the joint configuration of %v and %v", m.Outgoing, m.Voters)
-	} else if m.Voters != before.Membership.Voters || before.Membership.IsJoint() && !m.IsJoint() {
+	} else if m.Voters != before.Membership.Voters ||
+		(before.Membership.IsJoint() && !m.IsJoint()) {
 		add("changes the voters to %v", m.Voters)
 	}
 	if after.Commit.Index > before.Commit.Index {

@@ -75,7 +75,7 @@ func (s *Scope) isMajority(servers raft.ServerSet, configs []raft.Membership) bo
 	}
 	isOf := func(voters raft.ServerSet) bool { return 2*(servers&voters).Len() > voters.Len() }
 	return isOf(s.founders().Voters) || slices.ContainsFunc(s.Changes[:], isOf) ||
-		s.start != nil && slices.ContainsFunc(s.start.voters, isOf)
+		(s.start != nil && slices.ContainsFunc(s.start.voters, isOf))
 }
 
 // electedIn returns the configuration in which a leader was elected. It returns nil for a guest, or
@@ -100,7 +100,7 @@ func (s *serverState) committedIn(index raft.Index) []raft.Membership {
 	native, isNative := s.core.(*node)
 	hasLeft := s.VotedFor == s.ID() && s.Leader == raft.None && !s.Membership.Electors().Has(s.ID())
 	if !isNative || s.Commit.Index != index || s.Commit.Term != s.CurrentTerm ||
-		s.Role != raft.Leader && !hasLeft {
+		(s.Role != raft.Leader && !hasLeft) {
 		return nil
 	}
 	return []raft.Membership{native.raft.MembershipAt(index), s.Membership}

@@ -235,7 +235,7 @@ func TestExplore_AgreesWithNaiveSearch(t *testing.T) {
 			}
 			naive := naiveSearch{Scope: scope, indexes: map[string]int{}, steps: map[[3]int]naiveStep{}}
 			want, depth := naive.run()
-			if len(r.History) != depth || depth > 0 && r.Violation.Rule != CommitDurable {
+			if len(r.History) != depth || (depth > 0 && r.Violation.Rule != CommitDurable) {
 				t.Fatalf("got %+v after %d events, want commit_durable after %d (0 for never)",
 					r.Violation, len(r.History), depth)
 			}

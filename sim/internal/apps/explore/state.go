@@ -91,7 +91,7 @@ func (e *explorer) moves(from *state, visit func(m move, s *step)) {
 	for i, server := range from.Cluster.Servers[:e.count] {
 		for _, m := range e.servers[server].actions {
 			happened := from.Cluster.Happened[m.Act.counter()]
-			if m.Act == change && happened>>m.To&1 != 0 || int(happened) >= e.limits[m.Act] {
+			if (m.Act == change && happened>>m.To&1 != 0) || int(happened) >= e.limits[m.Act] {
 				continue
 			}
 			m.At = uint8(i)
@@ -148,5 +148,5 @@ func (e *explorer) after(from *state, m move, s *step) state {
 func (s *stepTable) repeats(m uint32) bool {
 	t := s.messages[m].Type
 	isEndless := s.scope.Timeouts == 0 && !s.exact
-	return s.scope.Copies || isEndless && (t == raft.PreVote || t == raft.PreVoteResponse)
+	return s.scope.Copies || (isEndless && (t == raft.PreVote || t == raft.PreVoteResponse))
 }

@@ -65,7 +65,7 @@ func (g *Generator) singleKeys() (all []scenario.Assignment) {
 		for _, d := range final {
 			table, key, _ := strings.Cut(d.Path(), ".")
 			isSet := strings.HasPrefix(a.Key+".", d.Path()+".") ||
-				a.Key == table && g.template.Says(table, key)
+				(a.Key == table && g.template.Says(table, key))
 			if isSet && !strings.HasPrefix(d.Table, "[[") {
 				all = append(all, scenario.Assignment{Key: d.Path(), Value: d.Value})
 			}

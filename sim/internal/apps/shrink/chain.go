@@ -71,7 +71,7 @@ func (h *shrinker) precedingEvents(number uint64) []coverage.Condition {
 	var seen [record.KindCount][raft.MaxServers + 1]uint32
 	began := false
 	h.lab.Run(h.best.Scenario, h.best.Seed, func(r *record.Record) {
-		began = began || r.Kind == record.FaultBegan && r.Number == number
+		began = began || (r.Kind == record.FaultBegan && r.Number == number)
 		if began {
 			return
 		}

@@ -119,7 +119,7 @@ func timeUnit(c *world.Config) vtime.Duration {
 // remaining faults, stalls weigh less, because most of them have little effect.
 func (run *history) weightOf(f *fault.Fault) uint64 {
 	distance := run.end.Sub(f.At.Add(f.For))
-	if distance < 0 || f.For == 0 && f.Lasts() { // still active
+	if distance < 0 || (f.For == 0 && f.Lasts()) { // still active
 		distance = run.unit / 2
 	}
 	switch {

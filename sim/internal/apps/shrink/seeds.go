@@ -68,7 +68,7 @@ func shrinkGenerated(s *scenario.Scenario, seed uint64, o Options) (best Case, f
 		}
 	}
 
-	best.Stopped = all.stopped || best.Stopped && !best.isShort()
+	best.Stopped = all.stopped || (best.Stopped && !best.isShort())
 	return best, true
 }
 

@@ -13,7 +13,7 @@ const singleFaultMax = 6
 // serve only to time that fault, which an event trigger can do instead.
 func (h *shrinker) singleFault() (found bool) {
 	c := &h.best.Scenario.Cluster
-	if len(c.Faults) > singleFaultMax || len(c.Faults) == 1 && c.Requests() == 0 {
+	if len(c.Faults) > singleFaultMax || (len(c.Faults) == 1 && c.Requests() == 0) {
 		return false
 	}
 	for _, f := range c.Faults {

@@ -200,7 +200,7 @@ func (h *shrinker) runVariant(c *Case) (steps *stepLog, failed bool) {
 	steps = new(stepLog)
 	end := h.observer.RunUntil(c.Scenario, c.Seed, lab.AfterEvent(h.eventLimit()), steps.observe)
 	h.spend(end.World.Event)
-	if end.Violation == nil || !h.whole && !end.Violation.IsLike(&h.best.Violation) {
+	if end.Violation == nil || (!h.whole && !end.Violation.IsLike(&h.best.Violation)) {
 		return steps, false
 	}
 	result := h.run(c.Scenario, c.Seed)

@@ -204,7 +204,7 @@ func TestInterruptedRaces(t *testing.T) {
 		small.Pinned = nil
 		v := new(lab.Lab).Run(small.Scenario, small.Seed, nil).Violation
 		if !fails || v == nil || v.Check != check.NoPanic || runs > limit+3 ||
-			reported != 0 && small.Lines() > reported {
+			(reported != 0 && small.Lines() > reported) {
 			t.Errorf("limit %d: %d runs, %d lines, %d reported, %+v", limit, runs, small.Lines(), reported, v)
 		}
 	}

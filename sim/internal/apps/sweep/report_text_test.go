@@ -312,7 +312,7 @@ func TestFewPatternsSayLittle(t *testing.T) {
 		}
 		r := reportOf(t, 0, calm, l)
 		got := section(func(s *textWriter) { s.novelty(&r.scenarios[0]) })
-		if seen < minPatterns && got != "" || seen == minPatterns && !slices.Contains(numbersIn(got), "240") ||
+		if (seen < minPatterns && got != "") || (seen == minPatterns && !slices.Contains(numbersIn(got), "240")) ||
 			!strings.Contains(render(t, r, TextOptions{Verbose: true}), got) {
 			t.Errorf("%d patterns: got %q", seen, got)
 		}

@@ -57,7 +57,7 @@ func checkCases(t *testing.T, p Program, b *Bug) {
 		if s.Seed == nil {
 			flags = append(flags, "-seed", string(rune('1'+seed)))
 		}
-		if strings.HasPrefix(change.key, "fault") && len(s.Cluster.Faults) == 0 || setsKey(b.Case, change.key) {
+		if (strings.HasPrefix(change.key, "fault") && len(s.Cluster.Faults) == 0) || setsKey(b.Case, change.key) {
 			continue
 		}
 		if change.key != "" {

@@ -102,8 +102,8 @@ func TestEachBugIsOneFailure(t *testing.T) {
 			output, _ := after.command(t.Context(), "replay", file, "-q").Output()
 			said := strings.ToLower(strings.Join(strings.Fields(string(output)), " "))
 			isViolated := strings.HasPrefix(said, "violation")
-			if isFixed && strings.Contains(said, "still fails") ||
-				strings.Contains(said, "another bug") != (isFixed && isViolated) || !isFixed && !isViolated {
+			if (isFixed && strings.Contains(said, "still fails")) ||
+				strings.Contains(said, "another bug") != (isFixed && isViolated) || (!isFixed && !isViolated) {
 				t.Errorf("%+v is fixed: %v, but replay prints\n%s", run.Violation, isFixed, output)
 			}
 		}

@@ -45,7 +45,7 @@ func Specimens(
 ) error {
 	var mu sync.Mutex
 	return forEach(bugs, workers, func(b *Bug) error {
-		if ctx.Err() != nil || b.Expects() && len(bugs) > 1 {
+		if ctx.Err() != nil || (b.Expects() && len(bugs) > 1) {
 			return nil
 		}
 		s, err := b.specimen(ctx, root)

@@ -254,7 +254,7 @@ func hidesOperation(source string) bool {
 	}
 	maps := source[at[0]:]
 	endsInMap := strings.Count(maps, "{") > strings.Count(maps, "}")
-	return endsInMap || strings.Contains(source, ":process") && strings.Contains(source, ":type")
+	return endsInMap || (strings.Contains(source, ":process") && strings.Contains(source, ":type"))
 }
 
 func (r *reader) readString() (Value, error) {
@@ -264,7 +264,7 @@ func (r *reader) readString() (Value, error) {
 	var b strings.Builder
 	for {
 		end := strings.IndexAny(r.text, `"\`)
-		if end < 0 || end+1 == len(r.text) && r.text[end] == '\\' {
+		if end < 0 || (end+1 == len(r.text) && r.text[end] == '\\') {
 			return v, r.errorf(Unterminated, "unterminated string")
 		}
 		part := r.skip(end)

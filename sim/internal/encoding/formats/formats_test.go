@@ -87,7 +87,7 @@ func (s *source) compare(t *testing.T, where, of string, value any) {
 		got := map[string]string{
 			"string": "string", "bool": "boolean", "float64": "number", "map[string]interface {}": "object",
 		}[fmt.Sprintf("%T", value)]
-		if f.kind == "" || got != "" && got != f.kind {
+		if f.kind == "" || (got != "" && got != f.kind) {
 			t.Errorf("%s is a %s, and the source says %q", where, got, f.kind)
 		} else if got == "object" && s.fields[f.object] != nil {
 			s.compare(t, where, f.object, value)

@@ -91,7 +91,7 @@ func (h *tableHead) column(hint Column) (int, *Problem) {
 // is assumed to hold row numbers.
 func (h *tableHead) canHoldDurations(column int) bool {
 	name := h.name(column)
-	if containsWord(name, otherWords) || name == "" && len(h.names) > 0 {
+	if containsWord(name, otherWords) || (name == "" && len(h.names) > 0) {
 		return false
 	}
 	numbers, others := 0, 0

@@ -52,7 +52,7 @@ func TestADayOfPingsHasTheQuantilesOfItsFile(t *testing.T) {
 		for i := range want {
 			off = max(off, math.Abs(float64(s.Durations[i])/float64(want[i])-1))
 		}
-		if s.Rounded && (off > 0.005 || off < 0.004) || !s.Rounded && off != 0 {
+		if (s.Rounded && (off > 0.005 || off < 0.004)) || (!s.Rounded && off != 0) {
 			t.Errorf("a quantile is off by %v", off)
 		}
 	}

@@ -98,7 +98,7 @@ func (h *tableHead) spacing(column int) (first, step vtime.Duration, uneven int)
 		case 1:
 			step = value - previous
 		}
-		if !isNumber || i > 0 && value-previous != step {
+		if !isNumber || (i > 0 && value-previous != step) {
 			uneven++
 		}
 		previous = value

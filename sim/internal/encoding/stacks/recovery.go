@@ -58,7 +58,8 @@ func (r *Recovery) isWithinLibrary(mainPackage string) bool {
 	module := moduleOf(deferred)
 	isDependency := module != "" && !strings.HasPrefix(mainPackage+"/", module+"/")
 	site := r.firstPanicking(func(f Frame) bool { return !IsStandard(f.Function, f.File) })
-	return IsStandard(deferred.Function, deferred.File) || isDependency && module == moduleOf(site)
+	return IsStandard(deferred.Function, deferred.File) ||
+		(isDependency && module == moduleOf(site))
 }
 
 // IsExplicit reports whether the program has called panic itself, as opposed to the runtime.

@@ -49,7 +49,7 @@ func TestFailingStatement(t *testing.T) {
 	} {
 		for _, earlier := range []string{"", "has entry 17; ", "got a message; has entry 4; "} {
 			text, place := FailingStatement("n1 panicked: " + earlier + c.output)
-			if text != "panicked: "+c.text && text != "n1 panicked: "+c.text || place != c.place {
+			if (text != "panicked: "+c.text && text != "n1 panicked: "+c.text) || place != c.place {
 				t.Errorf("%s after %q: got %q in %q, want %q in %q", c.name, earlier, text, place, c.text, c.place)
 			}
 		}
@@ -63,7 +63,7 @@ func TestFailingStatement_KeepsOtherMessages(t *testing.T) {
 		`panicked: fatal error: out of memory; ; goroutine 8 [running]:; main.f(); \tm/main.go:9; ` +
 			"WebAssembly trap: unreachable (in $12)",
 	} {
-		if got, place := FailingStatement("n1 " + text); got != text && got != "n1 "+text || place != "" {
+		if got, place := FailingStatement("n1 " + text); (got != text && got != "n1 "+text) || place != "" {
 			t.Errorf("got %q in %q, want %q", got, place, text)
 		}
 	}

@@ -29,7 +29,7 @@ func TestNoFailoverHint_DoesNotDenyADeafLeader(t *testing.T) {
 	s := parse(t, "deaf", deafLeader)
 	r := l.Run(s, 1, func(r *record.Record) {
 		isLate := r.At > vtime.Time(vtime.Second)
-		steppedDown = steppedDown || isLate && r.Server == 1 && r.Kind == record.BecameFollower
+		steppedDown = steppedDown || (isLate && r.Server == 1 && r.Kind == record.BecameFollower)
 	})
 	hint := caveat(&r, "no failover")
 	if steppedDown || r.Elections != 1 || hint == nil {

@@ -66,7 +66,7 @@ func linksTo(path, other string) bool {
 	}
 	from := branch(path, other)
 	to := branch(other, path)
-	escapes := !contains(realPath(from), own) || isLink(from) && !isLink(to)
+	escapes := !contains(realPath(from), own) || (isLink(from) && !isLink(to))
 	return escapes && contains(realPath(to), own)
 }
 

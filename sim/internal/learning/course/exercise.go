@@ -78,7 +78,7 @@ func idOf(id string, qualifiers ...any) string {
 // kept. A bug that belongs to a later step has lower priority: it is reported only if the exercise
 // fails, and any bug of the current or an earlier step replaces it.
 func (d *harness) blame(step int, id, name, rule, question string) {
-	if d.blamed == nil || step <= d.step && d.step < d.blamed.Step {
+	if d.blamed == nil || (step <= d.step && d.step < d.blamed.Step) {
 		d.blamed = &Failure{ID: id, Step: step, Name: name, Rule: rule, Question: question}
 	}
 }

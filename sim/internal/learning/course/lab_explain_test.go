@@ -98,7 +98,7 @@ func TestHintAfterRestart(t *testing.T) {
 		for _, r := range records {
 			h.observe(&r)
 		}
-		if got := h.hintAfterRestart("two-votes"); !strings.Contains(got, want) || want == "" && got != "" {
+		if got := h.hintAfterRestart("two-votes"); !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("got the hint %q, want %q", got, want)
 		}
 	}

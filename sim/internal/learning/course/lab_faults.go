@@ -90,7 +90,7 @@ func withLabFaults(failed labRun, r *lab.Result) (runs []labRun) {
 		run := labRun{labScenario: s, servers: failed.servers, without: s.extras}
 		runs = append(runs, run)
 		if s.part == partLog || s.name == "votes" ||
-			s.part == partPersistence && s.omitted > 0 {
+			(s.part == partPersistence && s.omitted > 0) {
 			run.lateReplies = true
 			runs = append(runs, run)
 		}
@@ -102,7 +102,7 @@ func withLabFaults(failed labRun, r *lab.Result) (runs []labRun) {
 // returns that run and 0, or else the number of runs that it tried.
 func (g *labGrader) search(runs []labRun, first *lab.Result, seeds int) (_ labRun, misses int) {
 	limit := g.followUpLimit()
-	for seed := 1; seed == 1 || seed <= seeds && g.events < limit && g.isActive(); seed++ {
+	for seed := 1; seed == 1 || (seed <= seeds && g.events < limit && g.isActive()); seed++ {
 		g.progress("found a failure; trying it with milder faults, seed %d", seed)
 		for _, run := range runs {
 			run.seed = uint64(seed)

@@ -106,7 +106,7 @@ var injectedBugs = []struct {
 	{4, "unmatched-committed", "min(m.LeaderCommit, last))", "min(m.LeaderCommit, s.lastIndex()))"},
 	{4, "length-beats-term", "m.LastLogTerm == last && m.LastLogIndex", "m.LastLogIndex"},
 	{4, "equal-log-denied", "m.LastLogIndex >= s.lastIndex()", "(m.LastLogIndex > s.lastIndex() || last == 0)"},
-	{4, "newer-log-denied", "m.LastLogTerm > last || m.LastLogTerm == last", "m.LastLogTerm >= last"},
+	{4, "newer-log-denied", "m.LastLogTerm > last || (m.LastLogTerm == last", "(m.LastLogTerm >= last"},
 	{4, "stale-log-resets-timer", "if s.role == raft.Leader {\nwaitForLeader(out)\n}", "waitForLeader(out)"},
 	{4, "figure-8", "s.Entry(n).Term != s.currentTerm", "false"},
 	{4, "match-index-not-reset", "s.matchIndex[id] = 0", ""},

@@ -157,7 +157,7 @@ func (p *peer) respond(m *raft.Message) raft.Message {
 		a.LastIncluded = m.LastIncluded
 		a.MatchIndex = m.LastIncluded.Index
 		a.MatchTerm = m.LastIncluded.Term
-		if n := int(a.MatchIndex); n > len(p.log) || n > 0 && p.log[n-1] != a.MatchTerm {
+		if n := int(a.MatchIndex); n > len(p.log) || (n > 0 && p.log[n-1] != a.MatchTerm) {
 			p.log = slices.Repeat(log{a.MatchTerm}, n)
 		}
 	case int(at) > len(p.log):

@@ -127,7 +127,7 @@ func translate(
 	}
 
 	switch {
-	case m.Success || m.Done && m.Type == raft.InstallSnapshotResponse:
+	case m.Success || (m.Done && m.Type == raft.InstallSnapshotResponse):
 		at(&m.MatchIndex, &m.MatchTerm)
 	case m.ConflictTerm != 0:
 		at(&m.ConflictIndex, &m.ConflictTerm)

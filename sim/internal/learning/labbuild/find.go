@@ -51,6 +51,6 @@ func isSolution(name string) bool {
 	}
 	defer f.Close()
 	text, _ := io.ReadAll(io.LimitReader(f, headMax))
-	return declaresMake.Match(text) && bytes.Contains(text, []byte("ClientEnd")) ||
+	return (declaresMake.Match(text) && bytes.Contains(text, []byte("ClientEnd"))) ||
 		renamedMake.Match(text)
 }

@@ -36,7 +36,7 @@ func selectedGo(ctx context.Context, dir string) (selected string, unavailable e
 		return "", nil // the build reports any error that concerns it
 	}
 	language := version.Lang("go" + file.Go)
-	if err != nil || version.IsValid(selected) && version.Compare(selected, language) < 0 {
+	if err != nil || (version.IsValid(selected) && version.Compare(selected, language) < 0) {
 		return "", fmt.Errorf("%s selects %s, which the go command cannot use (install it, or "+
 			"let GOTOOLCHAIN=auto download it)", file.path, wanted)
 	}

@@ -85,7 +85,7 @@ func (p *pkg) addedParameters() (names []string) {
 		if name == "Make" {
 			d = p.function("", p.constructor)
 		}
-		if d == nil || d.Recv != nil && receiverOf(d) != "Raft" {
+		if d == nil || (d.Recv != nil && receiverOf(d) != "Raft") {
 			continue
 		}
 		unknown := d.Type.Params.NumFields()

@@ -48,7 +48,7 @@ func (f *file) callMethod(d *ast.FuncDecl) string {
 		return typ == "bool"
 	}))
 	hasParameters := method != nil && len(values) >= 2
-	reportsSuccess := bools == 1 || bools == 0 && slices.Contains(types, "error")
+	reportsSuccess := bools == 1 || (bools == 0 && slices.Contains(types, "error"))
 	if !hasParameters || !reportsSuccess {
 		return ""
 	}
@@ -96,7 +96,7 @@ func (p *pkg) selects(name string) bool {
 	return slices.ContainsFunc(p.files, func(f *file) (found bool) {
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
 			s, ok := n.(*ast.SelectorExpr)
-			found = found || ok && s.Sel.Name == name && !f.isRemoved(s)
+			found = found || (ok && s.Sel.Name == name && !f.isRemoved(s))
 			return !f.isTest
 		})
 		return found

@@ -184,8 +184,8 @@ func (t trace) losesWrite() (found bool) {
 		return n.log[write.Index].Digest == write.Digest && n.log[write.Index].EntryTerm == write.EntryTerm
 	}
 	end := t.replay(func(f fact, c cluster) {
-		found = found || f.Kind == "committed" &&
-			slices.ContainsFunc(writes, func(w fact) bool { return w.Index <= f.Index && !has(c[f.Server], w) })
+		found = found || (f.Kind == "committed" &&
+			slices.ContainsFunc(writes, func(w fact) bool { return w.Index <= f.Index && !has(c[f.Server], w) }))
 	})
 	return found || slices.ContainsFunc(writes, func(w fact) bool {
 		for _, n := range end {

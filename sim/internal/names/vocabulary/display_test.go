@@ -106,7 +106,7 @@ func TestRecordText(t *testing.T) {
 		{fault, "", 0, nil},
 	} {
 		got := RecordText(&record.Record{Kind: c.kind, Text: c.text})
-		if strings.Count(got, "[") != c.translations || c.translations == 0 && got != c.text ||
+		if strings.Count(got, "[") != c.translations || (c.translations == 0 && got != c.text) ||
 			strings.Contains(got, "%!") {
 			t.Errorf("%v %q: got %q, want %d translations", c.kind, c.text, got, c.translations)
 		}

@@ -59,7 +59,7 @@ func sentencesIn(t *testing.T, pattern string, onlyPanics bool) (all []string) {
 			case *ast.AssignStmt:
 				name, _ = n.Lhs[0].(*ast.Ident)
 			}
-			if !onlyPanics || name != nil && (name.Name == "panic" || name.Name == "message") {
+			if !onlyPanics || (name != nil && (name.Name == "panic" || name.Name == "message")) {
 				ast.Inspect(n, collect)
 				return false
 			}

@@ -73,7 +73,7 @@ func digitsOf(figure string) int {
 		if c == 'e' {
 			return 2
 		}
-		if begun = begun || c >= '1' && c <= '9'; begun && c != '.' {
+		if begun = begun || (c >= '1' && c <= '9'); begun && c != '.' {
 			n++
 		}
 	}

@@ -196,7 +196,7 @@ func TestLacking(t *testing.T) {
 			return one
 		}
 		r := finish(t, s)
-		if r.Status() != test.status || test.status == Answered && r.choice != 0 ||
+		if r.Status() != test.status || (test.status == Answered && r.choice != 0) ||
 			r.Rows[0].unmeasured != (test.status == None) {
 			t.Errorf("got %s, want %s: %s", r.Status(), test.status, r.Summary())
 		}

@@ -16,7 +16,7 @@ func TestParseAxis(t *testing.T) {
 		"a": nil, "=1": nil, "a=": nil, "a=1,": nil, "a={1": nil, "a=1}": nil, "a='": nil, "a=}{": nil,
 	} {
 		got, err := ParseAxis(text)
-		if want == nil && err == nil || want != nil && (err != nil || !slices.Equal(got.Values, want)) {
+		if (want == nil && err == nil) || (want != nil && (err != nil || !slices.Equal(got.Values, want))) {
 			t.Errorf("%s: got %q and %v, want %q", text, got.Values, err, want)
 		}
 	}

@@ -42,7 +42,7 @@ func (r *Report) isIdle(axis int) bool {
 			if a.Status != b.Status || slices.Compare(a.Measures, b.Measures) != 0 {
 				return false
 			}
-			isCompared = isCompared || first != cell && !a.SetAside
+			isCompared = isCompared || (first != cell && !a.SetAside)
 		}
 	}
 	return isCompared

@@ -327,7 +327,7 @@ func TestManyRequestsAreToldAsFewAre(t *testing.T) {
 			"took_ms": (len(took) - 1) / 2, "p99_ms": (len(took)*99+99)/100 - 1, "max_ms": len(took) - 1,
 		} {
 			off := digits(t, row[column]) - took[i]
-			if max(off, -off) > took[i]/256+1 || column == "max_ms" && off != 0 {
+			if max(off, -off) > took[i]/256+1 || (column == "max_ms" && off != 0) {
 				t.Errorf("%v: %s, want %d µs", row, column, took[i])
 			}
 		}

@@ -122,7 +122,7 @@ func (c *Comparison) legend() []legendItem {
 	untried := false
 	for i := range c.Settings {
 		s := &c.Settings[i]
-		failed = failed || !s.Acceptable && !s.Invalid && !s.NotRun
+		failed = failed || (!s.Acceptable && !s.Invalid && !s.NotRun)
 		impossible = impossible || s.Invalid
 		untried = untried || s.NotRun
 	}

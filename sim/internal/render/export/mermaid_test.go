@@ -67,7 +67,7 @@ func TestMermaidGrammar(t *testing.T) {
 			run.Focus = focus
 			text := write(t, "mermaid", run)
 			texts := readMermaid(t, name, text)
-			if len(texts) < 9 && focus.Event != 1 || len(texts) > 50 || len(text) > 10_000 {
+			if (len(texts) < 9 && focus.Event != 1) || len(texts) > 50 || len(text) > 10_000 {
 				t.Errorf("%s has %d lines of %d bytes around %v", name, len(texts), len(text), focus)
 			}
 		}

@@ -130,7 +130,7 @@ func (s *stepBuilder) add(r *record.Record) {
 			return
 		}
 		mergeable := r.Kind == record.Appended ||
-			r.Kind == record.Applied && !s.vocab.Level.IsBlackBox()
+			(r.Kind == record.Applied && !s.vocab.Level.IsBlackBox())
 		if mergeable && r.Kind == last.Kind && r.Index == last.last+1 {
 			last.last = r.Index
 			return

@@ -52,7 +52,7 @@ func (v *Server) votesText() string {
 func (s *State) writeConfigurations(p *printer) {
 	initial := Configuration{Voters: s.names()}
 	groups := s.groups(func(a, b *Server) bool { return a.Configuration == b.Configuration })
-	if len(groups) > 1 || len(groups) == 1 && groups[0].first.Configuration != initial {
+	if len(groups) > 1 || (len(groups) == 1 && groups[0].first.Configuration != initial) {
 		writeGroups(p, "configuration on each server", groups, func(v *Server) string {
 			return v.Configuration.text()
 		})

@@ -198,7 +198,7 @@ func (s *Printer) loggedFollowerText(r *record.Record, before *tracker.ServerSta
 		change = "steps down as leader" + s.termClause(" of %v", before.Term)
 	case before.Role == raft.Candidate && before.Term != 0:
 		change = s.sprintf("is no longer a %v in %v", before.Role, before.Term)
-	case r.Peer == raft.None || r.Peer == before.Leader && r.Term == before.Term:
+	case r.Peer == raft.None || (r.Peer == before.Leader && r.Term == before.Term):
 		return ""
 	// The event's Printed record is shown instead.
 	case before.State == 0 && s.inEvent(record.Printed, 0) != nil:

@@ -72,7 +72,7 @@ func (all *RuleMatcher) observe(r *record.Record) {
 	case record.Lost, record.Missed:
 		for i := range all.Matches {
 			m := &all.Matches[i]
-			m.IsLost = m.IsLost || m.Sent.Event == r.Event && isLossOf(r, &m.Sent)
+			m.IsLost = m.IsLost || (m.Sent.Event == r.Event && isLossOf(r, &m.Sent))
 		}
 	}
 }

@@ -37,7 +37,7 @@ const skippedMax = 8
 func (s *Printer) gatherSkipped(r *record.Record) {
 	c := &s.step
 	last := s.lastSkipped
-	isNew := r.EntryTerm > last.Term || r.EntryTerm == last.Term && r.Index > last.Index
+	isNew := r.EntryTerm > last.Term || (r.EntryTerm == last.Term && r.Index > last.Index)
 	if s.servers[r.Server].Accepts { // the ballots in a Paxos log need not increase
 		isNew = r.Index > last.Index
 	}

@@ -24,7 +24,7 @@ expect.min_answered_ratio = 0`)
 		if strings.Contains(r.Identity(), "only if") {
 			t.Errorf("seed %d has the identity %q", seed, r.Identity())
 		}
-		isFound = isFound || r.Status == lab.Violated && !r.IsKnownFailure()
+		isFound = isFound || (r.Status == lab.Violated && !r.IsKnownFailure())
 	}
 	if !isFound {
 		t.Error("the race is missed, or hidden by the known failure")

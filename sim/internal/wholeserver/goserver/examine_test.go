@@ -74,7 +74,7 @@ func TestALeakedGoroutineIsBlocked(t *testing.T) {
 	s := load(t, describe(t, "-bug profiled-send", `limits.recovery = "2s"`), small())
 	isMarked := false
 	r := new(lab.Lab).Run(s, 1, func(r *record.Record) {
-		isMarked = isMarked || r.Kind == record.Printed && strings.HasSuffix(r.Text, "leaked goroutines: 1")
+		isMarked = isMarked || (r.Kind == record.Printed && strings.HasSuffix(r.Text, "leaked goroutines: 1"))
 	})
 	if want := "hang in main.notify"; !isMarked || r.Identity() != want {
 		t.Errorf("the goroutine is marked: %v; the identity is %q, want %q", isMarked, r.Identity(), want)

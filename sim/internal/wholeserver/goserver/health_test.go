@@ -79,7 +79,8 @@ func TestAPassHidesNothing(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r, verdict := verdictOf(load(t, describe(t, c.flags, c.keys), cmp.Or(c.scenario, small())))
-			if violated(&r) != c.violated || c.violated == "" && r.Status != lab.Pass || caveatKinds(&r) != c.caveats {
+			if violated(&r) != c.violated || (c.violated == "" && r.Status != lab.Pass) ||
+				caveatKinds(&r) != c.caveats {
 				t.Errorf("want the violation %q and the caveats %q, got\n%s", c.violated, c.caveats, verdict)
 			}
 			for _, caveat := range r.Caveats {

@@ -43,7 +43,8 @@ func TestWorkloadHistory(t *testing.T) {
 			}
 			t.Parallel()
 			r, verdict := verdictOf(load(t, describeRecording(t, c.server, c.workload), alone(latePowerLoss)))
-			if violated(&r) != c.check || c.check == "" && r.Status != lab.Pass || !strings.Contains(verdict, c.want) {
+			if violated(&r) != c.check || (c.check == "" && r.Status != lab.Pass) ||
+				!strings.Contains(verdict, c.want) {
 				t.Errorf("want the violation %q and %q, got\n%s", c.check, c.want, verdict)
 			}
 		})

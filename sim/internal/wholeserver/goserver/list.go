@@ -101,7 +101,7 @@ func (v values) decodeAll(r response, list string) (value string, count int) {
 // written. The client separates the elements of an array in RESP by one space.
 func (d *description) hasEmptyElement(list string) bool {
 	return emptyInJSON.MatchString(list) ||
-		d.listRequest().method == methodRESP && strings.Contains(" "+list, "  ")
+		(d.listRequest().method == methodRESP && strings.Contains(" "+list, "  "))
 }
 
 // listRequest returns the request that reads a list.

@@ -164,7 +164,7 @@ func TestAChangeMustSucceed(t *testing.T) {
 				"servers = 5", "recovery = '15s'")
 			text := strings.Replace(changes("do = 'add_node'"), "num_nodes = 3", "num_nodes = 5", 1)
 			r, _ := runSteps(load(t, description, text+c.heal))
-			if r.Symptom != c.want || c.want == "" && r.Status != lab.Pass || !hasCaveat(&r, "unfinished") {
+			if r.Symptom != c.want || (c.want == "" && r.Status != lab.Pass) || !hasCaveat(&r, "unfinished") {
 				t.Errorf("status %v, symptom %q, caveats %v; want %q", r.Status, r.Symptom, r.Caveats, c.want)
 			}
 		})

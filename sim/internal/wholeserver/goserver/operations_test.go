@@ -128,7 +128,7 @@ func TestStaleLists(t *testing.T) {
 		path := describeOperations(t, c.flags)
 		edit(t, path, "put = ", c.keys+"put = ")
 		text := strings.Replace(mixed(), "write = 2, get = 2, append = 3, cas = 4", "get = 2, append = 3", 1)
-		if r, verdict := verdictOf(load(t, path, text)); r.Symptom != c.want || c.want == "" && r.Status != lab.Pass {
+		if r, verdict := verdictOf(load(t, path, text)); r.Symptom != c.want || (c.want == "" && r.Status != lab.Pass) {
 			t.Errorf("%+v: got\n%s", c, verdict)
 		}
 	}
@@ -139,7 +139,7 @@ func TestListsInRESP(t *testing.T) {
 	text := strings.Replace(mixed(slowDisk), ", cas = 4", "", 1)
 	for flags, want := range map[string]string{"": "", "-bug retried-append": "duplicated write"} {
 		r, verdict := verdictOf(load(t, describeFrom(t, "lists.toml", flags), text))
-		if r.Symptom != want || want == "" && r.Status != lab.Pass || succeeded(&r, "append") < 5 {
+		if r.Symptom != want || (want == "" && r.Status != lab.Pass) || succeeded(&r, "append") < 5 {
 			t.Errorf("flags %q: want %q, got\n%s", flags, want, verdict)
 		}
 	}
@@ -206,7 +206,7 @@ func TestOperationsOfAGoClient(t *testing.T) {
 		path := describeOperations(t, "-bug "+bug, "append", "get_list", "cas", "mismatch", "state =")
 		edit(t, path, "put = ", keys+"put = ")
 		r, verdict := verdictOf(load(t, path, mixed(slowDisk, backupCrash)))
-		if r.Symptom != want || want == "" && r.Status != lab.Pass {
+		if r.Symptom != want || (want == "" && r.Status != lab.Pass) {
 			t.Errorf("bug %s: want %q, got\n%s", bug, want, verdict)
 		}
 	}
@@ -277,7 +277,7 @@ workload.script = [
 		edit(t, path, `"revision": (`, `"hash": (`)
 		hasChanged := false
 		r := new(lab.Lab).Run(load(t, path, text), 1, func(r *record.Record) {
-			hasChanged = hasChanged || r.Kind == record.Submitted && r.Key == frozen.FreshKey
+			hasChanged = hasChanged || (r.Kind == record.Submitted && r.Key == frozen.FreshKey)
 		})
 		if r.Symptom != want || hasChanged != (r.Status == lab.Pass) {
 			t.Errorf("flags %q: status %v, symptom %q, final writes %v", flags, r.Status, r.Symptom, hasChanged)

@@ -112,7 +112,7 @@ func (r response) String() string {
 var longPadding = regexp.MustCompile(`(c\d+-\d+xxx)x{4,}`)
 
 func (d *description) isSuccess(r response) bool {
-	return r.status == "ok" || strings.HasPrefix(r.status, "2") && !r.matches(d.failed)
+	return r.status == "ok" || (strings.HasPrefix(r.status, "2") && !r.matches(d.failed))
 }
 
 // isAcknowledgment reports whether r says that a change has taken effect.
@@ -125,7 +125,7 @@ func (d *description) isAcknowledgment(r response) bool {
 
 // isMismatch reports whether r says that a compare-and-set has found another value.
 func (d *description) isMismatch(r response) bool {
-	return r.status == "ok" && r.text == "false" || r.matches(d.mismatch)
+	return (r.status == "ok" && r.text == "false") || r.matches(d.mismatch)
 }
 
 // classify returns the outcome of a request, and the value that it has read. A write that has

@@ -84,7 +84,7 @@ func TestWordingDecidesNothing(t *testing.T) {
 					last = r.Reply
 				}
 			})
-		if violated(&r) != c.violated || c.violated == "" && r.Status != lab.Pass || last != c.reply {
+		if violated(&r) != c.violated || (c.violated == "" && r.Status != lab.Pass) || last != c.reply {
 			t.Errorf("%+v: status %v, violation %v, last reply %v", c, r.Status, r.Violation, last)
 		}
 	}
@@ -101,7 +101,7 @@ func TestARejectedWriteHasNoEffect(t *testing.T) {
 				"keys = {count = 5}, mix = {write = 2, get = 1,", 1)
 			for keys, want := range map[string]string{"": "", "rejected = '^(409|503)'": symptom} {
 				r := new(lab.Lab).Run(load(t, describe(t, "-bug "+bug, keys), text), 1, nil)
-				if r.Symptom != want || want == "" && r.Status != lab.Pass {
+				if r.Symptom != want || (want == "" && r.Status != lab.Pass) {
 					t.Errorf("keys %q: status %v, symptom %q, want %q", keys, r.Status, r.Symptom, want)
 				}
 			}

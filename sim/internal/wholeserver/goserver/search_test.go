@@ -36,7 +36,7 @@ func TestAMajorityMustServe(t *testing.T) {
 		text := small(`{do = "power_loss", at = "2.5s", node = "` + c.gone + `"}`)
 		text = strings.Replace(text, "num_nodes = 2", "num_nodes = 3\nheal = "+c.heal, 1)
 		r := new(lab.Lab).Run(load(t, describe(t, "", ""), text), 1, nil)
-		if violated(&r) != c.want || c.want == "" && r.Status != lab.Pass {
+		if violated(&r) != c.want || (c.want == "" && r.Status != lab.Pass) {
 			t.Errorf("without %s: status %v with the violation %v, want %q", c.gone, r.Status, r.Violation, c.want)
 		}
 	}

@@ -44,7 +44,7 @@ func TestPanicsAndExits(t *testing.T) {
 			t.Parallel()
 			r, verdict := verdictOf(load(t, describe(t, "-bug "+c.bug, c.keys), cmp.Or(c.scenario, small())))
 			got := r.Identity()
-			if got != c.identity || r.IsKnownFailure() != c.isKnown || got == "" && r.Status != lab.Pass {
+			if got != c.identity || r.IsKnownFailure() != c.isKnown || (got == "" && r.Status != lab.Pass) {
 				t.Errorf("want the identity %q, and known: %v; got %q in\n%s", c.identity, c.isKnown, got, verdict)
 			}
 		})
@@ -61,7 +61,7 @@ func TestOddValuesAreInconclusive(t *testing.T) {
 		`value = '^200 {"value": "(.*)"}$'`:     lab.Violated,
 	} {
 		r, verdict := verdictOf(load(t, describe(t, "-bug garbage", keys), small()))
-		if r.Status != want || want == lab.Undecided && !strings.Contains(verdict, "the key value") {
+		if r.Status != want || (want == lab.Undecided && !strings.Contains(verdict, "the key value")) {
 			t.Errorf("with %q, want the status %v; got\n%s", keys, want, verdict)
 		}
 	}
@@ -81,7 +81,7 @@ func TestSeveralRaftGroups(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r, verdict := verdictOf(load(t, describe(t, c.flags, c.keys), c.scenario))
-			if r.Symptom != c.symptom || c.symptom == "" && (r.Status != lab.Pass || r.Ending != record.Mended) {
+			if r.Symptom != c.symptom || (c.symptom == "" && (r.Status != lab.Pass || r.Ending != record.Mended)) {
 				t.Errorf("want the symptom %q, got %q in\n%s", c.symptom, r.Symptom, verdict)
 			}
 		})

@@ -244,7 +244,7 @@ func TestCalls(t *testing.T) {
 		f.run(func(f *fixture) {
 			for i, s := range steps {
 				out, err := f.call(s.call, s.args...)
-				isRight := out == s.out || !s.hasBuffer() && strings.HasPrefix(out, s.out)
+				isRight := out == s.out || (!s.hasBuffer() && strings.HasPrefix(out, s.out))
 				if err != s.err || !isRight {
 					t.Errorf("%s, step %d, %s: got %d and %q, want %d and %q", name, i, s.call, err, out, s.err, s.out)
 				}

@@ -113,7 +113,7 @@ func (p *Process) diskError(call, path string, err errno) errno {
 
 func (p *Process) noteFailure(how string) {
 	n := len(p.failuresNoted)
-	if n < firstFailuresNoted || n < failuresNotedMax && !slices.Contains(p.failuresNoted, how) {
+	if n < firstFailuresNoted || (n < failuresNotedMax && !slices.Contains(p.failuresNoted, how)) {
 		p.failuresNoted = append(p.failuresNoted, how)
 		p.host.CallFailed(how)
 	}

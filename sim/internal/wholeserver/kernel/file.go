@@ -204,7 +204,7 @@ func (f *file) readAt(b []byte, offset int64) (int, errno) {
 		return 0, errBadFile
 	case f.node.IsDir():
 		return 0, errno(files.ErrIsDir)
-	case offset < 0 || offset < f.node.Size() && !f.isAligned(b, offset):
+	case offset < 0 || (offset < f.node.Size() && !f.isAligned(b, offset)):
 		return 0, errInvalid
 	}
 	if f.flags&openDirect != 0 {

@@ -42,7 +42,7 @@ func (p *Process) poll(a []uint64) errno {
 	}
 	count := uint64(0)
 	for s := range slices.Chunk(all, subscriptionSize) {
-		if p.isReadyFor(s) || s[kindOffset] == onClock && p.host.Now() >= until {
+		if p.isReadyFor(s) || (s[kindOffset] == onClock && p.host.Now() >= until) {
 			// Linux promises no order, so each event takes a random place.
 			event := p.bytes(events+uint64(p.cuts.below(int(count)+1))*eventSize, eventSize)
 			copy(p.bytes(events+count*eventSize, eventSize), event)

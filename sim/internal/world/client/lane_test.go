@@ -368,7 +368,7 @@ func TestRequest_FollowsKeyCountSkewAndValueSize(t *testing.T) {
 		counts[r.Operation.Key]++
 		v := r.Operation.Value
 		name := strings.TrimRight(v, ".")
-		if values[v] || !strings.HasPrefix(name, "c3-") || len(v) > 12 && len(v) > len(name) {
+		if values[v] || !strings.HasPrefix(name, "c3-") || (len(v) > 12 && len(v) > len(name)) {
 			t.Fatalf("got value %q, want a unique one that starts with c3- and is padded to at most 12 bytes",
 				v)
 		}

@@ -29,7 +29,7 @@ func TestSlowDisk_AddsIndependentDelayToSync(t *testing.T) {
 		got, _ := slow.Sync()
 		slow.SetCondition(disk.Condition{}) // only the condition at the start of a sync matters
 		more := int64(got - want)
-		if i%2 == 0 && more != 0 || i%2 == 1 && (more < 1000 || more > 1009) {
+		if (i%2 == 0 && more != 0) || (i%2 == 1 && (more < 1000 || more > 1009)) {
 			t.Fatalf("sync %d took %dns longer, want 1000 to 1009 on a slow disk and otherwise 0", number, more)
 		}
 		if more != 0 {

@@ -104,7 +104,7 @@ func (m *damageMachine) checkRecovery(t *rapid.T, promised raft.Durable, back jo
 	known := back.HardState == promised.HardState
 	for _, w := range m.writes { // the sync in progress may have completed
 		w.out.HardState.Lacks = raft.Loss{}
-		known = known || w.status == syncing && w.out.HardState == back.HardState
+		known = known || (w.status == syncing && w.out.HardState == back.HardState)
 	}
 	if !known {
 		t.Fatalf("recovered %+v, want the durable %+v", back.HardState, promised.HardState)

@@ -34,7 +34,7 @@ func (d *Disk) Failure() Failure { return d.failure }
 
 // isFull reports whether the disk has no room for the last write.
 func (d *Disk) isFull() bool {
-	return d.condition.Full || d.config.Capacity != 0 && d.exceedsCapacity()
+	return d.condition.Full || (d.config.Capacity != 0 && d.exceedsCapacity())
 }
 
 // exceedsCapacity reports whether the last write does not fit.

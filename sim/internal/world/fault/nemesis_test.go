@@ -312,7 +312,7 @@ func TestNemesis_BoundsClockFaultsWithLeases(t *testing.T) {
 			for i := range faults {
 				f := &faults[i]
 				if f.Do == record.ClockJump || f.Drift < -rho || f.Drift > rho ||
-					rho == 0 && f.Do == record.ClockDrift {
+					(rho == 0 && f.Do == record.ClockDrift) {
 					t.Fatalf("rho %d: got %+v, want no clock jump and no drift beyond rho", rho, f)
 				}
 				most = max(most, f.Drift)
@@ -355,7 +355,7 @@ func TestNemesis_GeneratesWellFormedFaults(t *testing.T) {
 				fault.Kind(record.RemoveNode), fault.Kind(record.Promote),
 			}, kind)
 			needsThree := kind == fault.Bridge || kind == fault.Kind(record.Demote)
-			if few := alone || servers < 3 && needsThree; few != (drawn == 0) {
+			if few := alone || (servers < 3 && needsThree); few != (drawn == 0) {
 				t.Errorf("%d servers: got %v %d times, want none exactly if the cluster is too small for it",
 					servers, kind, drawn)
 			}
@@ -407,7 +407,7 @@ func TestNemesis_RemovalsLeaveMinimumVoters(t *testing.T) {
 			forEachDraw(plan, 1, 100, situation(voters+1), func(_ vtime.Time, faults []fault.Fault) {
 				leave |= faults[0].Node.Servers
 			})
-			spare := voters > 3 || majority && voters > 1
+			spare := voters > 3 || (majority && voters > 1)
 			if learner := raft.SetOf(raft.ServerID(voters + 1)); (leave&^learner != 0) != spare {
 				t.Errorf("majority %v, %d voters, learner %v: got removals of %v, want a voter among them: %v",
 					majority, voters, learner, leave, spare)

@@ -41,7 +41,7 @@ var starts = []record.Verb{record.Restart, record.Reinstall, record.ForceCluster
 
 func (m *timelineMachine) Begin(t *rapid.T) {
 	i := rapid.IntRange(0, len(m.faults)-1).Draw(t, "fault")
-	if m.begun[i] || m.faults[i].After != "" && !m.ready[i] {
+	if m.begun[i] || (m.faults[i].After != "" && !m.ready[i]) {
 		t.Skip("every fault begins once, in its turn")
 	}
 	m.begun[i] = true
@@ -157,7 +157,7 @@ func (m *timelineMachine) checkLast(t *rapid.T, verb record.Verb, id raft.Server
 		}
 	}
 	got := m.timeline.Last(verb, id)
-	if (got == nil) != (last < 0) || got != nil && got != m.timeline.Fault(last) {
+	if (got == nil) != (last < 0) || (got != nil && got != m.timeline.Fault(last)) {
 		t.Fatalf("the last %v on %v is %v, want fault %d", verb, id, got, last)
 	}
 }
@@ -178,7 +178,7 @@ func (m *timelineMachine) checkLinks(t *rapid.T) {
 				case f.Do == record.Partition:
 					affected = f.Groups[0].Has(from) != f.Groups[0].Has(to)
 				case f.From != raft.None:
-					affected = from == f.From && to == f.To || f.Both && from == f.To && to == f.From
+					affected = (from == f.From && to == f.To) || (f.Both && from == f.To && to == f.From)
 				}
 				if affected && from != to {
 					links[from] = links[from].With(to)

@@ -142,7 +142,7 @@ func (n *Network) ApplyExceptions(
 	}
 	for i := range pair.exceptions {
 		e := &pair.exceptions[i]
-		if !e.Concerns(about.Type, now) || e.Request != 0 && e.Request != about.Request {
+		if !e.Concerns(about.Type, now) || (e.Request != 0 && e.Request != about.Request) {
 			continue
 		}
 		e.sent++

@@ -52,7 +52,7 @@ func TestExceptions(t *testing.T) {
 			if got := n.ApplyExceptions(send.from, send.to, network.Subject{Type: send.kind}, vtime.Time(i),
 				usual); got.Copies != send.want.Copies ||
 				got.Lost != send.want.Lost || got.Delay != send.want.Delay ||
-				got.Copies > 1 && got.CopyDelay != send.want.CopyDelay {
+				(got.Copies > 1 && got.CopyDelay != send.want.CopyDelay) {
 				t.Errorf("sessions %v, message %d: %+v, want %+v", sessions, i+1, got, send.want)
 			}
 		}

@@ -272,7 +272,7 @@ func TestFIFO_NeverReordersMessages(t *testing.T) {
 			overtaken[link.FIFO]++
 		}
 	})
-	if overtaken[true] != 0 || !testing.Short() && overtaken[false] < 20 {
+	if overtaken[true] != 0 || (!testing.Short() && overtaken[false] < 20) {
 		t.Errorf("got %d runs with reordering on FIFO links and %d on others, want 0 and at least 20",
 			overtaken[true], overtaken[false])
 	}
@@ -333,7 +333,7 @@ func TestLatency_IsIndependentOfOtherLinkSettings(t *testing.T) {
 	})
 	var lost, twice int
 	for i, fate := range send(n, 500) {
-		if plain[i].Copies == 0 && fate.Copies != 0 || plain[i].Copies > fate.Copies && fate.Copies != 0 {
+		if (plain[i].Copies == 0 && fate.Copies != 0) || (plain[i].Copies > fate.Copies && fate.Copies != 0) {
 			t.Fatalf("message %d: got %+v, want the fault to keep the loss or duplication of %+v",
 				i+1, fate, plain[i])
 		}

@@ -52,7 +52,7 @@ func (s *Server) CanRepeatPersisted() bool {
 // ExpireEarly makes a running timer expire now, unless the contract forbids it; see [raft.Input].
 func (s *Server) ExpireEarly(timer raft.Timer) {
 	guardsLeader := timer == raft.MinElectionTimer ||
-		timer == raft.ElectionTimer && s.config.Raft.LeaseReads
+		(timer == raft.ElectionTimer && s.config.Raft.LeaseReads)
 	if !guardsLeader && s.timers.timers[timer].Armed() {
 		s.timers.armAt(timer, s.recorder.Now())
 	}

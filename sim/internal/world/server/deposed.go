@@ -18,7 +18,7 @@ const (
 // later proposals, so that their clients retry elsewhere, and returns their number. A client that
 // does not retry keeps waiting, because this server is its only way to learn the outcome.
 func (s *Server) releaseClients(commit raft.Index) (count uint32) {
-	holds := s.config.Deposed == HoldsClients || s.config.Deposed == 0 && s.traits.holdsClients
+	holds := s.config.Deposed == HoldsClients || (s.config.Deposed == 0 && s.traits.holdsClients)
 	if holds || s.halted { // no client retries during manual stepping
 		return 0
 	}

@@ -88,7 +88,7 @@ func (s *Server) HasFilesAtRisk() bool { return s.fileDamage >= filesAtRisk }
 // IsExcusedByDisk reports whether such a fault has damaged a file, or has failed a call of a
 // process that is still running.
 func (s *Server) IsExcusedByDisk() bool {
-	return s.fileDamage == filesDamaged || s.HasFailedCall() && s.state != Down
+	return s.fileDamage == filesDamaged || (s.HasFailedCall() && s.state != Down)
 }
 
 // HasFailedCall reports whether the files are intact, but a call of the last process has failed.

@@ -137,7 +137,7 @@ func (s *server) reportRoles() {
 		state := s.getState.call()
 		term := state.integer()
 		isLeader := state.boolean()
-		if term == lastTerm && isLeader == s.isLeader || term < 0 {
+		if (term == lastTerm && isLeader == s.isLeader) || term < 0 {
 			continue
 		}
 		lastTerm = term

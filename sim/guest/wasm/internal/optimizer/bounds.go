@@ -57,7 +57,7 @@ func (e *emitter) checkBases(items []item, inLoop, resumes bool) {
 		}
 	})
 	for _, b := range [...]base{baseFrame, baseZero} {
-		if uses[b] > 1 && (resumes || !inLoop && b == baseFrame) {
+		if uses[b] > 1 && (resumes || (!inLoop && b == baseFrame)) {
 			e.check(b, e.limits[b])
 		}
 	}
@@ -118,7 +118,7 @@ func certainEnd(n *node, code []instruction) (end int64) {
 	from := code[0].base
 	for range lookahead {
 		for _, in := range code {
-			if b, ok := in.overwrites(); ok && b == from || in.op.isCall() {
+			if b, ok := in.overwrites(); (ok && b == from) || in.op.isCall() {
 				return end
 			}
 			if in.op == opBase && in.base == from {

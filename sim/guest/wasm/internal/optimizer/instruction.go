@@ -96,9 +96,12 @@ type instruction struct {
 
 func op(code opcode, n int64) instruction { return instruction{op: code, n: n} }
 
-func (c opcode) isLoad() bool { return c >= opI32Load && c <= opI64Load32U || c == opV128Load }
+func (c opcode) isLoad() bool { return (c >= opI32Load && c <= opI64Load32U) || c == opV128Load }
 
-func (c opcode) isStore() bool { return c > opI64Load32U && c <= opI64Store32 || c == opV128Store }
+func (c opcode) isStore() bool {
+	return (c > opI64Load32U && c <= opI64Store32) ||
+		c == opV128Store
+}
 
 func (c opcode) isCall() bool { return c == opCall || c == opCallIndirect }
 

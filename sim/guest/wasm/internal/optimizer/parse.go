@@ -77,7 +77,7 @@ func (p *parser) accept(pattern ...instruction) []instruction {
 		return nil
 	}
 	for i, want := range pattern {
-		if p.rest[i].op != want.op || want.n != anything && p.rest[i].n != want.n {
+		if p.rest[i].op != want.op || (want.n != anything && p.rest[i].n != want.n) {
 			return nil
 		}
 	}
@@ -107,7 +107,7 @@ func (p *parser) parseFrame() bool {
 
 	blocks := 0
 	for ; ; blocks++ {
-		p.hasLoop = p.hasLoop || blocks <= 1 && p.accept(op(opLoop, 0)) != nil
+		p.hasLoop = p.hasLoop || (blocks <= 1 && p.accept(op(opLoop, 0)) != nil)
 		if p.accept(op(opBlock, 0)) == nil {
 			break
 		}

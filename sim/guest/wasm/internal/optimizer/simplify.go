@@ -252,7 +252,7 @@ func (s *simplifier) popAddress(local int64) []instruction {
 		length = 1
 	}
 	if length == 0 || slices.ContainsFunc(s.code[o.at:], func(in instruction) bool {
-		return in.op == opLocalTee || in.op == opLocalSet && in.n < s.temporary ||
+		return in.op == opLocalTee || (in.op == opLocalSet && in.n < s.temporary) ||
 			in.op == opGlobalSet || in.op.isCall()
 	}) {
 		s.add(op(opLocalSet, local))

@@ -84,8 +84,8 @@ func TestAbridgedTimeline(t *testing.T) {
 	for _, l := range short {
 		if l.Who == "..." {
 			n, _ := strconv.Atoi(strings.Fields(l.What)[0])
-			if from, to := full[next].At, full[next+n].At; from <= stall && stall <= to ||
-				from <= healed && healed <= to {
+			if from, to := full[next].At, full[next+n].At; (from <= stall && stall <= to) ||
+				(from <= healed && healed <= to) {
 				t.Errorf("the lines from %v to %v are omitted", from, to)
 			}
 			next += n

@@ -24,7 +24,7 @@ func Reseed(text, seed string) (own, reseeded string) {
 	}
 	inText, hasSeed := scenario.ParseSeed(own)
 	given, isValid := scenario.ParseSeed(seed)
-	if !hasSeed || isValid && given == inText {
+	if !hasSeed || (isValid && given == inText) {
 		return "", ""
 	}
 	if merged := Merge(text, "seed = "+toml.Quote(seed)); isValid && merged != "" {

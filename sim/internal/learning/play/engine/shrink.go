@@ -76,5 +76,5 @@ func sizeOf(s *scenario.Scenario, text string, events uint64) size {
 // also reports true if s halves its lines or events, as when a few faults replace a random run.
 func (s size) isSmallerThan(other size) bool {
 	halves := 2*s.lines <= other.lines || 2*s.events <= other.events
-	return s.parts < other.parts || halves || s.lines < other.lines && s.events <= other.events
+	return s.parts < other.parts || halves || (s.lines < other.lines && s.events <= other.events)
 }

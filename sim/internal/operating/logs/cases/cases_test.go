@@ -81,7 +81,7 @@ func TestCases(t *testing.T) {
 		if result := new(lab.Lab).Run(s, 1, nil); result.Status != lab.Pass {
 			t.Errorf("%s: the scenario ends with %v", test.logs, result.Status)
 		}
-		if a := c.Advise(); (a != nil) != test.advice || a != nil && a.After > a.Before/2 {
+		if a := c.Advise(); (a != nil) != test.advice || (a != nil && a.After > a.Before/2) {
 			t.Errorf("%s: got the advice %+v", test.logs, a)
 		}
 		golden.Printf(t, "%s", &file)

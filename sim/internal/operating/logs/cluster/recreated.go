@@ -38,7 +38,7 @@ func (c *Cluster) dropOldCluster(logs []serverLog) {
 
 // isFreshAt reports whether the server restarts at l[at], or has no line from before oldEnd.
 func (l serverLog) isFreshAt(at int, oldEnd time.Time) bool {
-	return at > 0 && l[at].IsStart() || l[0].from.After(oldEnd)
+	return (at > 0 && l[at].IsStart()) || l[0].from.After(oldEnd)
 }
 
 // lastRecreation returns the index of the last start after which a term got a leader again, or 0. A
@@ -73,7 +73,7 @@ func (l serverLog) lastRecreation() (at int) {
 
 // reusesTerm reports whether m shows a new leader in a term up to led, which has had one.
 func (m *entry) reusesTerm(led raft.Term) bool {
-	return m.Term < led || m.Term == led && m.Kind == lines.BecameLeader
+	return m.Term < led || (m.Term == led && m.Kind == lines.BecameLeader)
 }
 
 // since returns the index of the start that is nearest to the creation of a cluster. Without one

@@ -145,7 +145,7 @@ func groupsOf(log *lines.Log, d dates) []group {
 
 // extend adds a time, unless it is zero, to the group's period.
 func (g *group) extend(at time.Time) {
-	if g.from.IsZero() || !at.IsZero() && at.Before(g.from) {
+	if g.from.IsZero() || (!at.IsZero() && at.Before(g.from)) {
 		g.from = at
 	}
 	if at.After(g.to) {

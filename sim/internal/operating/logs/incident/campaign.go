@@ -30,7 +30,7 @@ func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 		}
 		c := a.campaignOf(e.Server, e)
 		// Only a pre-vote repeats a term. hashicorp/raft logs it like an election.
-		if e.Kind == lines.BecamePreCandidate || e.Term != 0 && e.Term == c.Term {
+		if e.Kind == lines.BecamePreCandidate || (e.Term != 0 && e.Term == c.Term) {
 			c.PreVote = true
 		} else {
 			c.Term = max(c.Term, e.Term)

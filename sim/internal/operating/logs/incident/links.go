@@ -30,7 +30,7 @@ func (a *analyzer) trackLinks(s *serverState, e *Event) {
 	switch e.Kind {
 	case lines.PeerUnreachable:
 		at := slices.IndexFunc(s.links, func(l *Link) bool { return l.To == e.Peer })
-		if s.stop != nil || at < 0 && a.precedesContact(e, s.heard[e.Peer]) {
+		if s.stop != nil || (at < 0 && a.precedesContact(e, s.heard[e.Peer])) {
 			return // the writer is closing its own connections, or the failure is old
 		}
 		if at < 0 {

@@ -102,7 +102,7 @@ func (a *analyzer) findDowntime(l *Leadership) {
 			continue
 		}
 		first := l.End == nil || l.lastsUntil(d.From)
-		if first || l.Stop != nil && d.Stop == l.Stop {
+		if first || (l.Stop != nil && d.Stop == l.Stop) {
 			l.Down = d
 		}
 		if first && d.Stop == nil {
@@ -123,7 +123,7 @@ func (l *Leadership) startsAfter(d *Downtime) bool {
 // election explains that election.
 func (l *Leadership) lastsUntil(failure *Event) bool {
 	return !failure.At.After(l.End.At) ||
-		l.Cause == Replaced && failure.At.Sub(l.End.At) < l.End.Resolution
+		(l.Cause == Replaced && failure.At.Sub(l.End.At) < l.End.Resolution)
 }
 
 // transferFailed reports whether l outlasted its transfer, or was ended by another server than the
@@ -200,7 +200,7 @@ func (a *analyzer) findWarning(l *Leadership) {
 
 // isLoggedBefore reports whether x precedes y by its position or by its time.
 func isLoggedBefore(x, y *Event) bool {
-	return x.Stream == y.Stream && x.Line < y.Line || x.At.Before(y.At)
+	return (x.Stream == y.Stream && x.Line < y.Line) || x.At.Before(y.At)
 }
 
 // lastWarning returns the last warning in a server's log, or nil.

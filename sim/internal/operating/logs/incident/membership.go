@@ -59,7 +59,8 @@ func (a *analyzer) trackMembership(s *serverState, e *Event) {
 		if !s.joining && s.isReplay(e) { // the log lacks the start
 			s.joining = true
 			a.Memberships = slices.DeleteFunc(a.Memberships, func(m Membership) bool {
-				return m.Event == s.config || len(a.Leaderships) == 0 && m.Event.Server == e.Server
+				return m.Event == s.config ||
+					(len(a.Leaderships) == 0 && m.Event.Server == e.Server)
 			})
 		}
 		s.config = e
@@ -159,7 +160,7 @@ func (a *analyzer) assumeMembership() {
 		func(s cluster.Server) bool { return !s.HasLog || s.Nameless })
 	m := Membership{}
 	for i := range a.Cluster.Servers {
-		if a.Cluster.Servers[i].HasEtcdID() || !a.etcd && allLogged {
+		if a.Cluster.Servers[i].HasEtcdID() || (!a.etcd && allLogged) {
 			m.Voters = m.Voters.With(raft.ServerID(i + 1))
 			m.Size++
 		}

@@ -97,7 +97,7 @@ func (a *analyzer) add(leader raft.ServerID, term raft.Term, e *Event) *Leadersh
 	at := len(a.Leaderships)
 	started := a.servers[e.Server].started
 	for _, other := range slices.Backward(a.recent()) {
-		if !a.precedes(l, other) || started != nil && started.At.After(other.Start.At) {
+		if !a.precedes(l, other) || (started != nil && started.At.After(other.Start.At)) {
 			break
 		}
 		at--

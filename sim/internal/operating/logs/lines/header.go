@@ -41,7 +41,7 @@ func (h *header) name() []byte {
 		host, rest := nextWord(behind) // syslog: host1 etcd[100]: ...
 		program, _ := nextWord(rest)
 		syslog := bytes.HasPrefix(lead, []byte("<")) ||
-			len(program) > 2 && program[len(program)-1] == ':'
+			(len(program) > 2 && program[len(program)-1] == ':')
 		if syslog && isSyslogHost(host) {
 			return host
 		}
@@ -84,8 +84,8 @@ func cutColumn(text []byte) (name, rest []byte) {
 	word, rest := nextWord(text[:min(len(text), maxHeader)])
 	after, barred := bytes.CutPrefix(bytes.TrimLeft(rest, " "), []byte("|"))
 	leveled := bytes.HasPrefix(after, []byte("[")) && levelNamed(firstLetters(after[1:])) != 0
-	isColumn := barred || leveled && heading(word) != nil
-	if isColumn && isName(word) || bytes.HasPrefix(word, []byte("[pod/")) {
+	isColumn := barred || (leveled && heading(word) != nil)
+	if (isColumn && isName(word)) || bytes.HasPrefix(word, []byte("[pod/")) {
 		return nameIn(word), bytes.TrimLeft(text[min(len(text), maxHeader)-len(after):], " ")
 	}
 	return nil, text

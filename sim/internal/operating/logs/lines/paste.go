@@ -24,7 +24,7 @@ func (r *Reader) noteHeading(record []byte) {
 	apart := r.standsApart(record)
 	isRemark := !dated && apart && name == nil
 	goesBack := dated && r.prose && r.latest.endsAfter(at)
-	if goesBack || isRemark && r.startsExcerpt(record) {
+	if goesBack || (isRemark && r.startsExcerpt(record)) {
 		name = fmt.Append(nil, Excerpt, len(r.streams)+1)
 		r.noteGap()
 	}
@@ -119,7 +119,7 @@ func heading(line []byte) []byte {
 	}
 	name := bytes.TrimSuffix(bytes.Trim(line, " *#=<>:-[]`"), []byte(".log"))
 	word, number, _ := bytes.Cut(name, []byte(" "))
-	isNumbered := digits(number) || len(number) == 0 && bytes.ContainsAny(word, "0123456789")
+	isNumbered := digits(number) || (len(number) == 0 && bytes.ContainsAny(word, "0123456789"))
 	if !isNumbered || !isHostOrPath(word) {
 		return nil
 	}

@@ -16,7 +16,7 @@ func (r *Reader) noteUnconfirmed(record []byte, f *Fact) {
 	separates := func(c rune) bool { return !fieldPeer.has(byte(c)) }
 	for _, name := range []string{f.Peer, f.Leader, f.Text, cmp.Or(f.Settings, &Settings{}).Name} {
 		_, port, _ := strings.Cut(name[ipv6Length([]byte(name)):], ":")
-		whole := len(port) >= len("2380") || len(name) == 16 && isID([]byte(name))
+		whole := len(port) >= len("2380") || (len(name) == 16 && isID([]byte(name)))
 		endsFile := name != "" && bytes.HasSuffix(record, []byte(name))
 		if endsFile && !whole &&
 			!slices.Contains(strings.FieldsFunc(string(r.before), separates), name) {

@@ -40,11 +40,11 @@ func (r *Reader) warn(text []byte) {
 	}
 	exit := r.latest.exitAt(r.line)
 	isExit := level <= Info && exit != nil
-	if isExit || level == 0 && r.precedesExit(text) {
+	if isExit || (level == 0 && r.precedesExit(text)) {
 		level = Unleveled
 	}
-	isRoutine := level == 0 || level == Info && r.patterns.failures.find(text, header) < 0
-	if isRoutine || exit == nil && r.skipsWarning(level) {
+	isRoutine := level == 0 || (level == Info && r.patterns.failures.find(text, header) < 0)
+	if isRoutine || (exit == nil && r.skipsWarning(level)) {
 		return
 	}
 	for layer := 0; !cached && layer < maxLayers && hasEscapedHeader(text, header); layer++ {
@@ -53,7 +53,8 @@ func (r *Reader) warn(text []byte) {
 		_, header = levelOf(text)
 	}
 	message, cause, begin, end := messageIn(text, header)
-	if !bytes.ContainsFunc(message, unicode.IsLetter) || end == begin && isCutJSON(text, message) {
+	if !bytes.ContainsFunc(message, unicode.IsLetter) ||
+		(end == begin && isCutJSON(text, message)) {
 		return // the line is cut off before its message
 	}
 	if !cached && !r.header.matches(text, header) { // errors and warnings often alternate
@@ -61,7 +62,7 @@ func (r *Reader) warn(text []byte) {
 	}
 	s := r.header.stream
 	at := timestamp{}
-	if level == Fatal || !cached && !r.header.matches(text, header) {
+	if level == Fatal || (!cached && !r.header.matches(text, header)) {
 		s, at = r.streamOf(text, begin, end)
 		if at.resolution > 0 {
 			r.header.set(text, header, s, level)
@@ -135,7 +136,7 @@ func (c *headerCache) set(text []byte, size int, s *stream, level Level) {
 		c.level = level
 	}
 	// A collector may put the host elsewhere. A header without a timestamp is that of JSON.
-	if trailingName(text, size) != nil || c.own.resolution == 0 && text[0] != '{' {
+	if trailingName(text, size) != nil || (c.own.resolution == 0 && text[0] != '{') {
 		c.stream = nil
 	}
 }

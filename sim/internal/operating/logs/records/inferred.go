@@ -59,7 +59,7 @@ func (p *Records) findInferred() []inferredRecord {
 func (p *player) emitInferred(until time.Time) {
 	for ; p.passed < len(p.inferred); p.passed++ {
 		m := p.inferred[p.passed]
-		if m.at.After(until) || m.Kind == record.Finished && m.at.Equal(until) {
+		if m.at.After(until) || (m.Kind == record.Finished && m.at.Equal(until)) {
 			return
 		}
 		if p.isOutdated(&m.Record) {
@@ -83,7 +83,7 @@ func (p *player) isOutdated(r *record.Record) bool {
 	leads := state.Role == raft.Leader && state.Term == r.Term
 	switch r.Kind {
 	case record.BecameLeader:
-		return leads || r.Term != 0 && state.Term > r.Term
+		return leads || (r.Term != 0 && state.Term > r.Term)
 	case record.Finished:
 		return !leads || state.State != tracker.Running
 	}

@@ -227,7 +227,7 @@ func TestSubsetsOfLogs(t *testing.T) {
 				server := c.Server(l.Leader)
 				switch {
 				case l.Term == 0:
-				case i < 0 || server.HasLog && len(some) > 1 && server.Name != want[i].name:
+				case i < 0 || (server.HasLog && len(some) > 1 && server.Name != want[i].name):
 					t.Errorf("%s: %s did not lead term %d", some, server.Name, l.Term)
 				case want[i].until.IsZero() && l.Cause != incident.NotLost:
 					t.Errorf("%s: term %d ended by %q, but lasted", some, l.Term, l.Cause)

@@ -89,7 +89,7 @@ func (r *Report) errorLines() (all []Line) {
 			fits = fatal <= maxFatal
 		case lines.Error.String():
 			errors++
-			reserved := errors == 1 || errors <= maxErrors && !e.symptom
+			reserved := errors == 1 || (errors <= maxErrors && !e.symptom)
 			fits = fits || reserved
 		}
 		if !fits && e.First != most {

@@ -99,7 +99,7 @@ func (s *System) persistRange(sync Sync) {
 	file := sync.node
 	follows := uint64(0)
 	covers := func(w *write) bool {
-		isInside := len(w.data) == 0 || w.offset < sync.to && sync.from < w.end()
+		isInside := len(w.data) == 0 || (w.offset < sync.to && sync.from < w.end())
 		return w.number <= sync.writes && isInside
 	}
 	for i := range file.unsynced {

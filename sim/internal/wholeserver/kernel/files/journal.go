@@ -115,7 +115,7 @@ func (s *System) commitOldest(count int) {
 // for which it has no room.
 func (s *System) commitExpired() {
 	expired := s.clock.Now() - WriteBackDelay
-	for len(s.journal) > journalMax || len(s.journal) > 0 && s.journal[0].at < expired {
+	for len(s.journal) > journalMax || (len(s.journal) > 0 && s.journal[0].at < expired) {
 		s.commitOldest(1)
 	}
 }

@@ -73,7 +73,7 @@ func (dir *Node) resolve(path string, last LinkPolicy, links *int) (e entry, err
 			return entry{}, err
 		}
 		isLink := e.node != nil && e.node.Mode.Type() == Symlink
-		if !isLink || !more && last == NoFollow {
+		if !isLink || (!more && last == NoFollow) {
 			continue
 		}
 

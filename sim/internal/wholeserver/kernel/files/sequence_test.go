@@ -38,7 +38,7 @@ type call struct {
 }
 
 func (c *call) isSync() bool {
-	return c.verb == "fsync" || c.verb == "fdatasync" || c.option != "" && c.verb != "fallocate"
+	return c.verb == "fsync" || c.verb == "fdatasync" || (c.option != "" && c.verb != "fallocate")
 }
 
 // newName returns the path that c gives to a file, or "".

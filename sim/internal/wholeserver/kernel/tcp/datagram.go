@@ -85,7 +85,7 @@ func (s *Stack) onDatagram(g *segment) {
 // stand for any machine, so then only the ports are compared.
 func (d *DatagramSocket) accepts(from Address) bool {
 	isSameHost := d.Remote.IP == from.IP || isLoopback(d.Remote.IP) || isLoopback(from.IP)
-	return d.Remote.Port == 0 || d.Remote.Port == from.Port && isSameHost
+	return d.Remote.Port == 0 || (d.Remote.Port == from.Port && isSameHost)
 }
 
 // Receive copies the oldest datagram to b, and discards the part that does not fit.

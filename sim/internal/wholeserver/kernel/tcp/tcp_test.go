@@ -273,7 +273,7 @@ func TestOnePortOnSeveralAddresses(t *testing.T) {
 		l, err := w.stacks[2].Listen(Address{ip, address.Port})
 		w.stacks[1].Connect(Address{}, Address{ip, address.Port})
 		w.settle(0)
-		if err != want || err == 0 && len(l.queue) != 1 {
+		if err != want || (err == 0 && len(l.queue) != 1) {
 			t.Errorf("%x: error %d, want %d and one connection", ip, err, want)
 		}
 	}

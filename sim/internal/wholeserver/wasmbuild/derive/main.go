@@ -33,7 +33,7 @@ func main() {
 	log.SetPrefix("derive: ")
 	args := os.Args[1:]
 	split := slices.Index(args, "--")
-	if split < 1 || args[0] != "syscall" && args[0] != "unix" {
+	if split < 1 || (args[0] != "syscall" && args[0] != "unix") {
 		log.Fatal("usage: derive syscall|unix NATIVE... -- LINUX...")
 	}
 	native := byName(readAll(args[1:split]))

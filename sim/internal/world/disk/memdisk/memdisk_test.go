@@ -122,7 +122,7 @@ func TestWrite(t *testing.T) {
 		var d Disk
 		d.DiscardLog(raft.LogState{Index: 2, Term: 1})
 		d.Save(3, []raft.Entry{{Term: 1}, {Term: 1}})
-		if err := d.Write(&test.out); (err != nil) != (test.last == 0) || err == nil && d.Last().Index != test.last {
+		if err := d.Write(&test.out); (err != nil) != (test.last == 0) || (err == nil && d.Last().Index != test.last) {
 			t.Errorf("%s: Write() = %v, Last() = %v, want index %d", name, err, d.Last(), test.last)
 		}
 	}
