@@ -7,9 +7,9 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// Remains names each setting that the case small needs in order to miss the limit o.Miss, although
-// the original run misses it without that setting. It returns "" if there is none. Shrinking keeps
-// every setting, so if one causes the miss alone, it removes a fault that does so too.
+// Remains names each setting without which the shrunk case meets the limit o.Miss, but the original
+// run does not. It returns "" if there is none. Shrinking keeps every setting, so if a setting and
+// a fault can each cause the miss, the case has only the setting.
 func Remains(small, original *scenario.Scenario, seed uint64, o Options) string {
 	if disruptions(small) == disruptions(original) {
 		return ""

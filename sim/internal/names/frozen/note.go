@@ -18,7 +18,7 @@ const (
 	ShortRead      Note = "gets a short TCP read: "
 	NotImplemented Note = "gets ENOSYS from "       // precedes a system call
 	Recovers       Note = "recovers from a panic: " // precedes its value
-	// HoldsRequests is the only note on a server that is not whole.
+	// HoldsRequests describes a new leader. All other notes are about whole servers.
 	HoldsRequests Note = "holds requests for raft.takeover_delay, as it cannot reach every voter"
 	// Reaches and Misses precede the name of a program's own coverage point, which is also the key
 	// of the record.

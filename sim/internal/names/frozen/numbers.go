@@ -1,6 +1,6 @@
 package frozen
 
-// In some fields of a record, zero has a meaning of its own. It is file format and must not change.
+// These name the zero of a record's field. They are file format and must not change.
 const (
 	// Operator is the Client of the operator's requests, such as probes.
 	Operator = 0
