@@ -89,8 +89,10 @@ func withLabFaults(failed labRun, r *lab.Result) (runs []labRun) {
 	for _, s := range scenarios {
 		run := labRun{labScenario: s, servers: failed.servers, without: s.extras}
 		runs = append(runs, run)
-		if s.part == partLog || s.name == "votes" ||
-			(s.part == partPersistence && s.omitted > 0) {
+
+		// These files delay no replies by themselves.
+		usesFileOfPartD := s.part == partPersistence && s.omitted > 0
+		if s.part == partLog || s.name == "votes" || usesFileOfPartD {
 			run.lateReplies = true
 			runs = append(runs, run)
 		}

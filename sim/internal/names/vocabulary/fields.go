@@ -38,7 +38,10 @@ func (v *Vocabulary) MessageFields(r *record.Record) string {
 	case raft.AppendEntriesResponse:
 		fields = ifSuccess(", match ", ", rejects prev ") + at
 	case raft.InstallSnapshot:
-		fields = fmt.Sprintf(", through %s, %d bytes%s", at, r.Count, ifSuccess(", done", ""))
+		fields = fmt.Sprintf(", through %s, %d bytes", at, r.Count)
+		if r.IsLastChunk() {
+			fields += ", done"
+		}
 		if r.Membership != (raft.Membership{}) { // a trace lacks it
 			fields += v.Sprintf(", with (%v)", r.Membership)
 		}
