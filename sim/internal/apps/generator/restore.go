@@ -133,9 +133,10 @@ func (g *Generator) excludes(f fault.Fault) bool {
 	sets := func(key string) bool { return g.template.Says("nemesis", key) }
 	hasPatterns := slices.Max(p.Kinds[fault.Bridge:]) > 0 // these combine many verbs
 	isListedAsCut := f.Do == record.Isolate && p.Kinds[record.Cut] > 0
-	isListed := p.Kinds[f.Do] > 0 || isListedAsCut || f.Do == record.Stall
+	// The nemesis does not choose the stalls, so its kinds do not restrict them.
+	isAllowed := p.Kinds[f.Do] > 0 || isListedAsCut || f.Do == record.Stall
 	isEarly := f.AtMoment() && f.At < p.Start
-	isOtherKind := sets("kinds") && !hasPatterns && !isListed
+	isOtherKind := sets("kinds") && !hasPatterns && !isAllowed
 	return isOtherKind || (sets("start") && isEarly)
 }
 

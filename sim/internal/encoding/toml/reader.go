@@ -72,9 +72,9 @@ func (r *Reader) CheckOverridden(root *Node, set []Assignment, read func()) {
 // ShouldCrossCheck reports whether consistency checks should run on the table n, which is nil if
 // the file omits the table.
 func (r *Reader) ShouldCrossCheck(n *Node) bool {
-	// Defaults are always valid.
-	isOverridden := n != nil && (n.replaced || n.At.source == nil)
-	return !r.SkipCrossChecks || isOverridden
+	isOverridden := n != nil && n.replaced
+	isDefault := n != nil && n.At.source == nil // defaults are always valid
+	return !r.SkipCrossChecks || isOverridden || isDefault
 }
 
 // Assign applies the assignments to a document in order.
