@@ -34,7 +34,7 @@ var (
 
 // quickProof is a threshold in seconds. TestProofs always repeats the searches that took at most
 // this long.
-const quickProof = 2
+const quickProof = 4
 
 // TestProofs checks the quick rows of proofsFile by repeating their searches. With -all, it also
 // repeats the rows that were recorded for another version of raft/. With -rebaseline, it writes the
